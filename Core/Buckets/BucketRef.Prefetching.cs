@@ -25,14 +25,14 @@ public ref partial struct BucketRef<TState>
         }
 
         // While callers wait or the bucket pauses, nothing is granted, and earlier permits are not renewed.
-        var isHeldBack = IsWaitedFor || TicksToTurn > 0;
-        expiresAt = isHeldBack ? expiresAt : Ticks.Add(Now, life);
+        var isWaitedFor = waiting.Reservations?.HasAny(Now) == true || HasBookings || TicksToTurn > 0;
+        expiresAt = isWaitedFor ? expiresAt : Ticks.Add(Now, life);
 
         // A client gets half of what is free. So several clients end up with equal shares, and something is left for other callers.
         var free = Math.Min(Limiter.Peek(_state, 0, Now).Remaining, (Limiter.Limit / 2) - prefetched.Total - kept);
 
         // A resting quota would count permits that nobody has asked for.
-        var isPossible = !isHeldBack && !prefetched.IsFull && life >= Limits.MinPrefetchTicks && _ledger?.Resting is not { HasQuotas: true };
+        var isPossible = !isWaitedFor && !prefetched.IsFull && life >= Limits.MinPrefetchTicks && _ledger?.Resting is not { HasQuotas: true };
         var wanted = isPossible ? Math.Min(op.Wanted, (kept + free + 1) / 2) : 0;
         var decision = CountInResting(Limiter.Acquire(ref _state, Math.Max(0, wanted - kept), Now));
         if (kept + decision.Grant.Permits is > 0 and var held)

@@ -271,9 +271,7 @@ public ref partial struct BucketRef<TState>
             return default;
         }
 
-        var isUnused = cost == 0 && before > 0 && happened is RequestEvent.Cancel or RequestEvent.Expire;
-        var isMissed = (happened == RequestEvent.Miss && state == RequestState.Cancelled) || (isUnused && HasLapsed(request.Grant));
-        if (isMissed && !request.IsOfBalance)
+        if (happened == RequestEvent.Miss && state == RequestState.Cancelled && !request.IsOfBalance)
         {
             TakeBackOverdue(request.Grant with { Permits = before });
             return default;
@@ -298,10 +296,6 @@ public ref partial struct BucketRef<TState>
 
         return state == RequestState.Cancelled ? default : new(cost, 0, IsLate: request.State == RequestState.Expired && happened != RequestEvent.Refund);
     }
-
-    /// <summary>Whether permits have refilled while others wait. A return would let two callers go at one instant.</summary>
-    private readonly bool HasLapsed(in Grant grant) =>
-        HasLevel && IsLate(grant) && Limiter.UnrefilledOf(grant, Now) == 0 && IsWaitedFor;
 
     /// <summary>A window counts the extra charge of a settlement from that instant. It was taken last, so it comes back first.</summary>
     /// <returns>The permits that came back.</returns>

@@ -18,8 +18,6 @@ public ref partial struct BucketRef<TState>
 
     private readonly bool HasBookings => _waiting?.Bookings is not null;
 
-    private readonly bool IsWaitedFor => HasBookings || _waiting?.Reservations?.HasAny(Now) == true;
-
     private readonly long BookedPermits => _waiting?.Bookings?.PermitsBefore(Ticks.Never) ?? 0;
 
     private readonly BookingCalendar<TState> Calendar => new(ref _state, _shared, _waiting, Now);

@@ -84,6 +84,20 @@ public sealed class SettlementsUnderWaitersTests
         Assert.False(_bucket.Acquire(1, Start).IsAllowed);
     }
 
+    [Theory]
+    [MemberData(nameof(LimitsAndRules))]
+    public void Hold_ThatFailsAfterSomeWork_GivesItsPermitsToANewcomer(string name, bool hasOtherRules)
+    {
+        _bucket = Bucket.Create(TenASecond[name], Start);
+        _hasOtherRules = hasOtherRules;
+        var holds = Enumerable.Range(0, 30).Select(_ => Hold(1, Start)).ToList();
+
+        GiveBack("settlement", holds[0], 1, Start + Second);
+
+        Assert.True(_bucket.Acquire(1, Start + Second).IsAllowed);
+        Assert.False(_bucket.Acquire(1, Start + Second).IsAllowed);
+    }
+
     [Fact]
     public void Waiter_ThatHasMovedUpAndLeavesAfterAReturn_FreesItsInstant()
     {

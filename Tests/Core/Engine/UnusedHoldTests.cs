@@ -57,21 +57,6 @@ public sealed class UnusedHoldTests
         }
     }
 
-    [Fact]
-    public void Hold_CancelledLongAfterItsInstantWhileABookingWaits_LetsNobodyGo()
-    {
-        _bucket = Bucket.Create(TwoASecond["token bucket"], Start);
-        var hold = Hold(2, Start, 60 * Second, returnsItself: false);
-        var now = Start + (4 * Second);
-        _bucket.Acquire(2, now);
-        var note = new RequestNote(Guid.NewGuid(), Content: 1, 2, Second, false);
-        _bucket.Run(new AcquireOnceOp(note, 2, 60 * Second) { NotBeforeTicks = 5 * Second }, now);
-
-        End(hold.Id, now, returnsItself: false);
-
-        Assert.False(_bucket.Acquire(1, now).IsAllowed);
-    }
-
     [Theory]
     [InlineData("10000/30d", 3600, false)]
     [InlineData("10000/30d", 3600, true)]
