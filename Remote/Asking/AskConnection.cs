@@ -174,7 +174,11 @@ internal sealed partial class AskConnection : IDisposable
         var sentAt = _settings.Time.GetTimestamp();
         try
         {
-            return await ask.Task.WaitAsync(patience, _settings.Time, cancellationToken).ConfigureAwait(false);
+            // After a stall of this process, a timer fires before the answer is read. So a second timer measures the last part.
+            var lastPart = patience / 2 < _settings.Timeout ? patience / 2 : _settings.Timeout;
+            Task firstPart = ask.Task.WaitAsync(patience - lastPart, _settings.Time, cancellationToken);
+            await firstPart.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return await ask.Task.WaitAsync(lastPart, _settings.Time, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception e) when (e is TimeoutException or OperationCanceledException)
         {

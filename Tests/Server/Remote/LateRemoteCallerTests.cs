@@ -25,6 +25,7 @@ public sealed class LateRemoteCallerTests : IAsyncLifetime, IDisposable
     private readonly TempFolder _folder = new();
     private readonly StallingTime _clientTime = new();
     private readonly VirtualTimeProvider _serverTime = new(new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero));
+    private TimeProvider _timeOfTimeouts = TimeProvider.System;
     private LocalThrottle _local = null!;
     private WatchedThrottle _watched = null!;
     private ThrottleServer _server = null!;
@@ -233,6 +234,33 @@ public sealed class LateRemoteCallerTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task Acquire_StalledBeyondItsTimeOut_IsRefusedAndPaysNothing()
+    {
+        var timeouts = new LateTimeProvider();
+        _timeOfTimeouts = timeouts;
+        await StartAsync(OneASecond("bucket"), Credits);
+        var stalled = _remote.AcquireAsync(new ThrottleRequest([], MaxWait: Stall)).AsTask();
+        await _watched.UntilAskedAsync(times: 1);
+        var stallEnds = new TaskCompletionSource();
+        _watched.ReturnsGoOn = stallEnds.Task;
+
+        // The timer of the time-out fires before the client has read its answer.
+        var waitsFurther = timeouts.NextTimer();
+        _clientTime.Pass(TimeSpan.FromHours(1));
+        timeouts.Pass(TimeSpan.FromHours(1));
+        timeouts.FireDue();
+        await Task.WhenAny(waitsFurther, stalled).WaitAsync(Patience.OfTest);
+        _serverTime.Advance(Second);
+        await _watched.Latest.WaitAsync(Patience.OfTest);
+        _serverTime.Advance(TimeSpan.FromHours(1));
+        await TakeRateAsync();
+        stallEnds.SetResult();
+
+        var decision = await stalled.WaitAsync(Patience.OfTest);
+        Assert.Equal((false, null, 9), (decision.IsAllowed, decision.Error, await RemainingAsync(Credits)));
+    }
+
+    [Fact]
     public async Task Acquire_StalledRepeatOfACallThatHasGone_PaysOnce()
     {
         await StartAsync(OneASecond("bucket"), Credits);
@@ -285,7 +313,10 @@ public sealed class LateRemoteCallerTests : IAsyncLifetime, IDisposable
         var tokenFile = _folder.PathOf("tokens.json");
         await new TokenList([new("app", AccessScopes.Ask, AccessToken.HashOf(secret))]).WriteAsync(tokenFile, CancellationToken.None);
         _server = await RemoteHarness.StartServerAsync(store, _watched, tokenFile);
-        _remote = new(RemoteHarness.AddressOf(_server), new() { TimeProvider = _clientTime, Token = secret });
+        var options = RemoteHarness.OptionsOn(_timeOfTimeouts);
+        options.TimeProvider = _clientTime;
+        options.Token = secret;
+        _remote = new(RemoteHarness.AddressOf(_server), options);
         await TakeRateAsync();
     }
 
