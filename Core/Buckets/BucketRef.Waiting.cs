@@ -160,7 +160,8 @@ public ref partial struct BucketRef<TState>
     /// <summary>A whole reservation comes back exactly, and the callers behind it move up.</summary>
     private readonly void PrepareReturn(in Grant unused)
     {
-        if (_waiting?.Reservations?.Contains(unused) == false)
+        var isReservation = unused.ValidAt > Now && _waiting?.Reservations?.Contains(unused) == true;
+        if (!isReservation)
         {
             BookReservations();
         }

@@ -258,7 +258,7 @@ public ref partial struct BucketRef<TState>
     /// <returns>Whether the algorithm supports this.</returns>
     public bool TryCharge(long permits)
     {
-        if (permits < 0)
+        if (permits < 0 && HasLevel && CountsUse)
         {
             BookReservations();
             _waiting?.Bookings?.NoteRefund(-permits);

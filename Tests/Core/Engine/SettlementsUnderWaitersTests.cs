@@ -127,6 +127,33 @@ public sealed class SettlementsUnderWaitersTests
     }
 
     [Fact]
+    public void Refund_OfAHoldThatHasWaitedAndThatCannotBeStored_LeavesTheLevelAsItWas()
+    {
+        _bucket = Bucket.Create(TenASecond["token bucket"], Start);
+        Hold(Capacity, Start);
+        var hold = Hold(Capacity, Start);
+        Hold(Capacity, Start);
+
+        _bucket.Run(RefundOf(hold, Capacity), hold.At, default, out var undo);
+        _bucket.Run(undo!, hold.At);
+
+        Assert.Equal(Second + (Second / 10), _bucket.Acquire(1, hold.At, Ticks.Never).DelayTicks);
+    }
+
+    [Fact]
+    public void Settlement_InAWindow_LetsWaitersFillTheNextOne()
+    {
+        _bucket = Bucket.Create(LimitBy.FixedWindow("any", Capacity, "1s").Limit, Start);
+        _hasOtherRules = true;
+        var hold = Hold(Capacity, Start);
+        Hold(5, Start);
+
+        GiveBack("settlement", hold, 4, Start);
+
+        Assert.Equal(Start + Second, Hold(5, Start).At);
+    }
+
+    [Fact]
     public void Settlement_AboveItsEstimate_RunsIntoDebtHoweverManyWait()
     {
         _bucket = Bucket.Create(new TokenBucketSpec(Capacity, Rate.Parse("10/s")) { Debt = Capacity }, Start);
