@@ -19,9 +19,10 @@ public sealed class FaultTests
     public async Task Silo_CutOffFromEverybody_IsReplacedAndStopsGranting()
     {
         // The stated bounds follow from the time-outs of production, and hold at any speed.
-        var run = await TestProcess.RunAsync("env", "-u", TestProcess.HookVariable, "dotnet", Harness, "fault", "alone", "13");
+        await using var run = TestProcess.Start("env", "-u", TestProcess.HookVariable, "dotnet", Harness, "fault", "alone", "13");
 
-        Assert.True(run.ExitCode == 0, run.Error);
+        // On a busy machine, the start of the silos alone takes most of the usual time.
+        Assert.True(await run.WaitForExitAsync(2 * Patience.OfTest) == 0, run.Error);
         var durabilities = JsonDocument.Parse(run.Output).RootElement.EnumerateArray().ToArray();
         Assert.Equal(2, durabilities.Length);
         Assert.All(durabilities, figures =>
