@@ -45,7 +45,9 @@ public sealed class LateWithdrawalTests : IAsyncLifetime
     {
         await RefuseInAnOutageAsync();
         await _cluster.AdvanceAsync(TimeSpan.FromMinutes(minutes));
-        await SkipPausesAsync(count: 2 * minutes);
+        var failed = _failedWithdrawals;
+        _cluster.Setup.SiloTimeouts.Skip(TimeSpan.FromMinutes(minutes));
+        await Eventually.IsTrueAsync(() => _failedWithdrawals >= failed + 2, "the withdrawal is still repeated");
 
         _isDown = false;
 
