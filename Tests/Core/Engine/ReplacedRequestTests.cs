@@ -22,17 +22,7 @@ public sealed class ReplacedRequestTests
     private long _now = new DateTimeOffset(2030, 1, 10, 0, 0, 0, TimeSpan.Zero).UtcTicks;
     private Bucket _bucket = null!;
 
-    public static TheoryData<string, bool> Cases()
-    {
-        var cases = new TheoryData<string, bool>();
-        foreach (var limit in Limits.Keys)
-        {
-            cases.Add(limit, false);
-            cases.Add(limit, true);
-        }
-
-        return cases;
-    }
+    public static TheoryData<string, bool> Cases() => Combinations.Of(Limits.Keys, false, true);
 
     private long Remaining => _bucket.Peek(0, _now).Remaining;
 

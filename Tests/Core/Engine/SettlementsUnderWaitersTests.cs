@@ -27,30 +27,9 @@ public sealed class SettlementsUnderWaitersTests
 
     public static TheoryData<string> Limits => [.. TenASecond.Keys];
 
-    public static TheoryData<string, bool> LimitsAndRules()
-    {
-        var cases = new TheoryData<string, bool>();
-        foreach (var name in TenASecond.Keys)
-        {
-            cases.Add(name, false);
-            cases.Add(name, true);
-        }
+    public static TheoryData<string, bool> LimitsAndRules() => Combinations.Of(TenASecond.Keys, false, true);
 
-        return cases;
-    }
-
-    public static TheoryData<string, string> LimitsAndWays()
-    {
-        var cases = new TheoryData<string, string>();
-        foreach (var name in TenASecond.Keys)
-        {
-            cases.Add(name, "settlement");
-            cases.Add(name, "refund");
-            cases.Add(name, "region");
-        }
-
-        return cases;
-    }
+    public static TheoryData<string, string> LimitsAndWays() => Combinations.Of(TenASecond.Keys, "settlement", "refund", "region");
 
     [Theory]
     [MemberData(nameof(LimitsAndWays))]

@@ -22,17 +22,7 @@ public sealed class UnusedHoldTests
 
     private Bucket _bucket = null!;
 
-    public static TheoryData<string, bool> Cases()
-    {
-        var cases = new TheoryData<string, bool>();
-        foreach (var name in TwoASecond.Keys)
-        {
-            cases.Add(name, false);
-            cases.Add(name, true);
-        }
-
-        return cases;
-    }
+    public static TheoryData<string, bool> Cases() => Combinations.Of(TwoASecond.Keys, false, true);
 
     [Theory]
     [MemberData(nameof(Cases))]
