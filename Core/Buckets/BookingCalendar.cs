@@ -102,8 +102,8 @@ internal readonly ref struct BookingCalendar<TState>
 
     /// <summary>Leaves refunded permits in the bucket, if a call must wait behind others in any case.</summary>
     /// <remarks>
-    /// A refund is mostly smaller than a call. If each moved the end of the line up, the bucket would have to keep it until then. It
-    /// would soon be full, and lose all further refunds. This way, they add up to a call that goes at once.
+    /// Most refunds are smaller than a call. If the last caller in line booked them, the bucket would have to store them until that
+    /// caller's instant, and would overflow. Refunds that nobody books add up, and soon let a new call go at once.
     /// </remarks>
     private long FindWithSpare(long permits, long from, out long freshAt)
     {

@@ -151,7 +151,7 @@ public ref partial struct BucketRef<TState>
     /// <remarks>Reservations are paid ahead, so the level cannot tell when the bucket is full, or how much it owes.</remarks>
     private readonly void BookReservations()
     {
-        if (HasLevel && CountsUse)
+        if (CountsInLevel)
         {
             _waiting?.BookReservations(ref _state, Limiter, Now);
         }

@@ -207,6 +207,8 @@ public ref partial struct BucketRef<TState>
 
     private readonly bool CountsUse => Limiter is not (Credits or ConstantLimiter or LeakyQueue or ILeaseLimiter<TState>);
 
+    private readonly bool CountsInLevel => HasLevel && CountsUse;
+
     private readonly bool HasLog => !Unsafe.IsNullRef(ref _log);
 
     internal readonly bool HasLevel => Limiter is ILevelLimiter<TState> { HasLevel: true };
@@ -258,7 +260,7 @@ public ref partial struct BucketRef<TState>
     /// <returns>Whether the algorithm supports this.</returns>
     public bool TryCharge(long permits)
     {
-        if (permits < 0 && HasLevel && CountsUse)
+        if (permits < 0 && CountsInLevel)
         {
             BookReservations();
             _waiting?.Bookings?.NoteRefund(-permits);

@@ -295,7 +295,7 @@ internal sealed class ReservationList<TState>
             _items.RemoveAt(Count - 1);
         }
 
-        // Only a saved state restores what a fast bandwidth has lost while it waited for a slow one.
+        // A fast bandwidth overflows while a caller waits for a slow one. Giving the permits back would not undo that.
         var isExact = future.TrueForAll(item => item.IsBeforeValid);
         foreach (var item in future.Where(item => item.IsWhole || !item.IsReturned))
         {

@@ -146,12 +146,11 @@ internal sealed class DueCallers(MonotonicClock clock, AllOrNone allOrNone, Paus
     }
 
     /// <returns>False if the request stays charged, so that it would pay twice.</returns>
-    private async ValueTask<bool> TryWithdrawExpiredAsync(BucketRequests request)
-    {
-        var paid = request.Where(place => request.PermitsOf(place) > 0).Select(place => request.Calls[place]);
-        var payer = request.Once?.FindForgetfulPayer(paid, lateTicks: clock.Now - DueAtOf(request));
-        return payer is null || await request.Once!.TryEndAsync(payer.Value).ConfigureAwait(false);
-    }
+    private ValueTask<bool> TryWithdrawExpiredAsync(BucketRequests request) =>
+        request.Once?.TryWithdrawExpiredAsync(PaidCallsOf(request), lateTicks: clock.Now - DueAtOf(request)) ?? new(true);
+
+    private static IEnumerable<BucketCall> PaidCallsOf(BucketRequests request) =>
+        request.Calls.Where((_, place) => request.PermitsOf(place) > 0);
 
     private static long DueAtOf(BucketRequests request) =>
         Math.Max(request.AskedAt, request.Answers.Max(answer => answer.Value.Grant.ValidAt));

@@ -73,19 +73,22 @@ internal sealed class OnceRequest(IBuckets buckets, RequestNote request, Granted
             ? await buckets.RunAsync(call, new WithdrawOp(request.Id, grant.Call, cause), CancellationToken.None).ConfigureAwait(false)
             : new(0);
 
-    /// <summary>A payer may have forgotten an id that has expired. So the payer that forgets first must confirm the return.</summary>
+    /// <summary>If the id has expired, withdraws the call from the payer that forgets ids first. That is a quota before a balance.</summary>
     /// <param name="paid">The buckets that have granted permits.</param>
     /// <param name="lateTicks">The time since the caller's instant.</param>
-    /// <returns>The bucket for <see cref="TryEndAsync"/>; null if none needs to confirm.</returns>
-    public BucketCall? FindForgetfulPayer(IEnumerable<BucketCall> paid, long lateTicks)
+    /// <returns>False if the request stays charged, because the payer has forgotten it or another call holds it.</returns>
+    public async ValueTask<bool> TryWithdrawExpiredAsync(IEnumerable<BucketCall> paid, long lateTicks)
     {
+        if (lateTicks < request.LifeTicks)
+        {
+            return true;
+        }
+
         var payers = paid.Where(call => Granted?.Find(call.Rule.BucketsId, call.Key) is { IsLasting: true }).ToList();
-        return lateTicks < request.LifeTicks || payers.Count == 0 ? null : payers.MinBy(call => call.Rule.Limit is CreditsSpec);
+        return payers.Count == 0 || await TryEndAsync(payers.MinBy(call => call.Rule.Limit is CreditsSpec)).ConfigureAwait(false);
     }
 
-    /// <summary>Withdraws the call of an expired request.</summary>
-    /// <returns>False if the request stays charged, because the bucket has forgotten it or another call holds it.</returns>
-    public async Task<bool> TryEndAsync(BucketCall call)
+    private async Task<bool> TryEndAsync(BucketCall call)
     {
         // A withdrawal without an answer is repeated later.
         var returned = await WithdrawAsync(call, WithdrawCause.Refused).ConfigureAwait(false);

@@ -59,8 +59,8 @@ public sealed partial class ThrottleEngine
 
         var once = new OnceRequest(_buckets, request, decision.Granted);
         var paid = decision.Rules.Where(answer => answer.Limiter.Grant.Permits > 0).Select(answer => CallToReturn(answer));
-        var payer = once.FindForgetfulPayer(paid.OfType<BucketCall>(), lateTicks: _clock.Now - decision.At.UtcTicks);
-        return payer is null || await once.TryEndAsync(payer.Value).ConfigureAwait(false);
+        var lateTicks = _clock.Now - decision.At.UtcTicks;
+        return await once.TryWithdrawExpiredAsync(paid.OfType<BucketCall>(), lateTicks).ConfigureAwait(false);
     }
 
     /// <returns>False if a bucket has forgotten the request.</returns>
