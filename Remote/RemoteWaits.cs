@@ -10,12 +10,14 @@ internal sealed class RemoteWaits(IThrottle throttle, AskConnection connection, 
 {
     private readonly LateDecisions _late = new(clock);
     private readonly StallWatch _stalls = new(clock);
+    private readonly NewTurns _turns = new(throttle, clock);
 
     /// <summary>Whether a request could be late.</summary>
     public bool AppliesTo(in ThrottleRequest request) => request.MaxWait > TimeSpan.Zero && _late.AreWatched;
 
     /// <summary>Asks until a decision is in time.</summary>
-    public async ValueTask<Decision> AcquireAsync(ThrottleRequest request, Func<ThrottleRequest, KeptAnswer, ValueTask<Decision>> ask)
+    public async ValueTask<Decision> AcquireAsync(
+        ThrottleRequest request, Func<ThrottleRequest, KeptAnswer, ValueTask<Decision>> ask, CancellationToken cancellationToken)
     {
         var deadline = Ticks.Add(clock.Now, request.MaxWait.Ticks);
         while (true)
@@ -36,16 +38,41 @@ internal sealed class RemoteWaits(IThrottle throttle, AskConnection connection, 
             // The id of a repeat that has not waited may be near its end.
             var isReplay = decision.IsRepeated && decision.At.UtcTicks <= begunAt;
             var isLate = request.MaxWait > TimeSpan.Zero && !isReplay && _late.IsLate(decision, lateTicks);
-            if (!isLate || !await TryReturnAsync(decision, kept).ConfigureAwait(false))
+            if (!isLate)
             {
                 return decision;
+            }
+
+            if (!await TryReturnAsync(decision, kept).ConfigureAwait(false))
+            {
+                return await TakeNewTurnAsync(request, decision, lateTicks, cancellationToken).ConfigureAwait(false);
             }
 
             request = request with { MaxWait = Ticks.ToTimeSpan(Math.Max(0, deadline - clock.Now)) };
         }
     }
 
-    /// <returns>Whether the caller must ask again. If it could then pay a quota or credits twice, it goes late instead.</returns>
+    /// <returns>The paid decision, or a refusal.</returns>
+    private async Task<Decision> TakeNewTurnAsync(
+        ThrottleRequest request, Decision paid, long lateTicks, CancellationToken cancellationToken)
+    {
+        var mayGo = false;
+        try
+        {
+            var refusal = await _turns.WaitAsync(request, paid, lateTicks, cancellationToken).ConfigureAwait(false);
+            mayGo = refusal is null;
+            return refusal ?? paid;
+        }
+        finally
+        {
+            if (!mayGo)
+            {
+                await EndLeaseAsync(paid).ConfigureAwait(false);
+            }
+        }
+    }
+
+    /// <returns>False if the caller could pay a quota or credits twice by asking again.</returns>
     private async Task<bool> TryReturnAsync(Decision decision, KeptAnswer kept)
     {
         if (await kept.TryReturnOverdueAsync().ConfigureAwait(false))
@@ -60,11 +87,15 @@ internal sealed class RemoteWaits(IThrottle throttle, AskConnection connection, 
         }
 
         // The other limits are soon whole again, so their permits may lapse.
+        await EndLeaseAsync(decision).ConfigureAwait(false);
+        return true;
+    }
+
+    private async Task EndLeaseAsync(Decision decision)
+    {
         if (decision.Lease is { } lease)
         {
             await throttle.EndLeaseAsync(lease, CancellationToken.None).ConfigureAwait(false);
         }
-
-        return true;
     }
 }

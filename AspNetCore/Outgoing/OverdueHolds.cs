@@ -9,10 +9,10 @@ internal sealed class OverdueHolds(IThrottle throttle, TimeProvider time)
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
 
-    /// <summary>Returns quotas and credits first, so that a call which goes after all still has its other permits.</summary>
+    /// <summary>Returns quotas and credits first, so that a call which stays charged still has its other permits.</summary>
     /// <param name="decision">The decision of the call.</param>
     /// <param name="keepsItsId">Whether the call would ask again with the same id.</param>
-    /// <returns>Whether the call must ask again. If the server would charge it twice, it goes late instead.</returns>
+    /// <returns>False if the server would charge the call twice for asking again.</returns>
     public async ValueTask<bool> TryReturnAsync(Decision decision, bool keepsItsId)
     {
         var lasting = decision.Rules.Where(LateDecisions.IsLasting).Select(answer => answer.Rule.BucketsId).ToList();

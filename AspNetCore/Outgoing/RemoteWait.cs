@@ -13,6 +13,7 @@ internal sealed class RemoteWait(IThrottle throttle, MonotonicClock clock)
 {
     private readonly LateDecisions _late = new(clock);
     private readonly OverdueHolds _holds = new(throttle, clock.Time);
+    private readonly NewTurns _turns = new(throttle, clock);
 
     /// <summary>Waits until no pause holds a request back, unless it may not wait that long.</summary>
     /// <returns>Whether it has waited.</returns>
@@ -41,7 +42,7 @@ internal sealed class RemoteWait(IThrottle throttle, MonotonicClock clock)
         new(throttle, await throttle.ReserveAsync(IRemoteThrottle.Returnable(throttle, request), cancellationToken).ConfigureAwait(false), clock.Time);
 
     /// <summary>Waits for the delay of a permit.</summary>
-    /// <returns>False if the process has stalled so long that the call must ask again. The permit is then returned.</returns>
+    /// <returns>False if the process has stalled so long that the call must ask again.</returns>
     public async ValueTask<bool> ForInstantAsync(ThrottleRequest request, CallPermit permit, CancellationToken cancellationToken)
     {
         var decision = permit.Decision;
@@ -51,9 +52,15 @@ internal sealed class RemoteWait(IThrottle throttle, MonotonicClock clock)
 
         // Cancelling the hold of a repeat would also refund its first call.
         var isLate = !decision.IsRepeated && _late.IsLate(decision, lateTicks);
-        if (!isLate || !await _holds.TryReturnAsync(decision, keepsItsId: request.Id is not null).ConfigureAwait(false))
+        if (!isLate)
         {
             return true;
+        }
+
+        if (!await _holds.TryReturnAsync(decision, keepsItsId: request.Id is not null).ConfigureAwait(false))
+        {
+            var refusal = await _turns.WaitAsync(request, decision, lateTicks, cancellationToken).ConfigureAwait(false);
+            return refusal is null;
         }
 
         permit.MarkReturned();

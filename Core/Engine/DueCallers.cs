@@ -6,7 +6,7 @@ using Throttle.Core.Time;
 namespace Throttle.Core.Engine;
 
 /// <summary>The last check before a caller that may wait goes: a pause or a block may have begun, or it may be late.</summary>
-internal sealed class DueCallers(MonotonicClock clock, AllOrNone allOrNone, Pauses pauses, Blocks blocks)
+internal sealed class DueCallers(MonotonicClock clock, AllOrNone allOrNone, Pauses pauses, Blocks blocks, NewTurns turns)
 {
     // A caller that was answered sooner has not waited. A pause since then is like one that begins while its call is on the way.
     private const long LeastWaitTicks = 10 * TimeSpan.TicksPerMillisecond;
@@ -22,7 +22,7 @@ internal sealed class DueCallers(MonotonicClock clock, AllOrNone allOrNone, Paus
         var waited = clock.Now - request.AskedAt;
         if (waited >= LeastWaitTicks && IsBlocked(asked, request))
         {
-            return ReturnBlockedAsync(request);
+            return ReturnRefusedAsync(request);
         }
 
         var mayBePaused = pauses.MayExist && waited >= LeastWaitTicks;
@@ -44,7 +44,7 @@ internal sealed class DueCallers(MonotonicClock clock, AllOrNone allOrNone, Paus
     private bool IsBlocked(in ThrottleRequest asked, BucketRequests request) =>
         request.Calls.Length > 0 && blocks.Stop(asked, request.Calls);
 
-    private async ValueTask<bool> ReturnBlockedAsync(BucketRequests request)
+    private async ValueTask<bool> ReturnRefusedAsync(BucketRequests request)
     {
         var overdue = _lateness.FindOverdue(request, DueAtOf(request));
         await allOrNone.ReturnAllAsync(request, WithdrawCause.Refused, overdue).ConfigureAwait(false);
@@ -69,7 +69,7 @@ internal sealed class DueCallers(MonotonicClock clock, AllOrNone allOrNone, Paus
         // After a stall, news of a block arrives only with this answer.
         if (IsBlocked(asked, request))
         {
-            return await ReturnBlockedAsync(request).ConfigureAwait(false);
+            return await ReturnRefusedAsync(request).ConfigureAwait(false);
         }
 
         var isPaused = Pauses.TicksLeftOf(levels) > 0;
@@ -86,13 +86,42 @@ internal sealed class DueCallers(MonotonicClock clock, AllOrNone allOrNone, Paus
         }
 
         List<int> late = [.. pausable.Where((place, i) => IsLate(request, place, levels[i], readAt))];
-        if (late.Count == 0 || !await TryWithdrawExpiredAsync(request).ConfigureAwait(false))
+        if (late.Count == 0)
         {
             return false;
         }
 
+        var paysOnce = await TryWithdrawExpiredAsync(request).ConfigureAwait(false);
+        if (!paysOnce)
+        {
+            return !await TryTakeNewTurnAsync(asked, request, cancellationToken).ConfigureAwait(false);
+        }
+
         await allOrNone.ReturnAllAsync(request, WithdrawCause.Refused, late).ConfigureAwait(false);
         return true;
+    }
+
+    /// <returns>Whether the caller may go now. If not, all permits that the buckets still know have gone back.</returns>
+    private async Task<bool> TryTakeNewTurnAsync(ThrottleRequest asked, BucketRequests request, CancellationToken cancellationToken)
+    {
+        var timed = PaidCallsOf(request).Where(call => call.IsTimed).Select(call => call.Rule);
+        var lateTicks = clock.Now - DueAtOf(request);
+        var mayGo = false;
+        try
+        {
+            var refusal = await turns.WaitAsync(asked, timed, lateTicks, cancellationToken).ConfigureAwait(false);
+            mayGo = refusal is null && !IsBlocked(asked, request);
+        }
+        finally
+        {
+            if (!mayGo)
+            {
+                await ReturnRefusedAsync(request).ConfigureAwait(false);
+            }
+        }
+
+        request.ShortenDelays(0);
+        return mayGo;
     }
 
     /// <summary>Asking again at once could pass the pause, because another call with the same id may still have the permits.</summary>

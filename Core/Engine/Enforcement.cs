@@ -8,11 +8,10 @@ namespace Throttle.Core.Engine;
 
 /// <summary>The sequence that answers every request: take all permits or none, count without room, wait, and heed pauses.</summary>
 internal sealed class Enforcement(
-    IBuckets buckets, MonotonicClock clock, AllOrNone allOrNone, JointWait jointWait, ShadowRules shadows, Pauses pauses, Blocks blocks)
+    IBuckets buckets, MonotonicClock clock, AllOrNone allOrNone, JointWait jointWait, ShadowRules shadows, Pauses pauses, DueCallers due)
 {
     private readonly PlainFallback _fallback = new(allOrNone);
     private readonly LeaseWait _leaseWait = new(clock, allOrNone, jointWait, new(buckets, clock));
-    private readonly DueCallers _due = new(clock, allOrNone, pauses, blocks);
 
     /// <summary>Answers requests. A stale answer tells that a request must be matched and asked again.</summary>
     /// <param name="all">The requests.</param>
@@ -159,7 +158,7 @@ internal sealed class Enforcement(
         {
             shown.Once?.Keeper?.KeepGranted(shown.DelayTicks);
             await allOrNone.WaitUntilDueAsync(shown, cancellationToken).ConfigureAwait(false);
-            mustAskAgain = await _due.MustAskAgainAsync(asked, shown, cancellationToken).ConfigureAwait(false);
+            mustAskAgain = await due.MustAskAgainAsync(asked, shown, cancellationToken).ConfigureAwait(false);
         }
 
         if (mustAskAgain)

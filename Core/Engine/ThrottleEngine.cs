@@ -58,7 +58,8 @@ public sealed partial class ThrottleEngine : IThrottle
         var allOrNone = new AllOrNone(buckets, clock);
         Pauses = new(buckets, clock);
         _blocks = new(rules, _matcher, clock);
-        _enforcement = new(buckets, clock, allOrNone, new(buckets, clock, allOrNone), new(buckets, allOrNone, _decisions), Pauses, _blocks);
+        var due = new DueCallers(clock, allOrNone, Pauses, _blocks, new(this, clock));
+        _enforcement = new(buckets, clock, allOrNone, new(buckets, clock, allOrNone), new(buckets, allOrNone, _decisions), Pauses, due);
         _formerPayers = new(buckets, _matcher, clock);
         _excess = new(buckets, rules.Overrides, clock, instruments);
         _overflowRefunds = new(buckets, _matcher, rules.Overrides, _clock);

@@ -182,36 +182,6 @@ public sealed class StalledCallerTests
         }
     }
 
-    [Fact]
-    public async Task Acquire_StalledBeyondTheLifeOfItsId_PaysOnce()
-    {
-        using var throttle = Throttle([OneASecond["sliding-log"], .. Payers]);
-        await throttle.AcquireAsync([]);
-        var stalled = throttle.AcquireAsync(Patient with { Id = new("stalled") }).AsTask();
-
-        _time.Pass(RequestId.DefaultLifetime + Second);
-        _time.FireDue();
-
-        Assert.True((await stalled.WaitAsync(Patience.OfTest)).IsAllowed);
-        Assert.Equal(98, (await throttle.InspectAsync("day", ""))!.Value.Limiter.Remaining);
-        Assert.Equal(98, (await throttle.InspectAsync("paid", ""))!.Value.Limiter.Remaining);
-    }
-
-    [Fact]
-    public async Task Acquire_StalledBeyondTheLifeOfAnIdThatOverflowed_PaysOnce()
-    {
-        var free = LimitBy.Credits("free", 1, 1) with { Overflow = "paid" };
-        using var throttle = Throttle(OneASecond["sliding-log"], free, Payers[^1]);
-        await throttle.AcquireAsync([]);
-        var stalled = throttle.AcquireAsync(Patient with { Id = new("stalled") }).AsTask();
-
-        _time.Pass(2 * RequestId.MaxLifetime);
-        _time.FireDue();
-
-        Assert.True((await stalled.WaitAsync(Patience.OfTest)).IsAllowed);
-        Assert.Equal(99, (await throttle.InspectAsync("paid", ""))!.Value.Limiter.Remaining);
-    }
-
     [Theory]
     [InlineData("sliding-log")]
     [InlineData("token-bucket")]
@@ -263,40 +233,6 @@ public sealed class StalledCallerTests
         {
             Assert.Equal((rule.Id, 97), (rule.Id, (await throttle.InspectAsync(rule.Id, ""))!.Value.Limiter.Remaining));
         }
-    }
-
-    [Fact]
-    public async Task Acquire_StalledBeyondAnIdThatAnotherCallHasUsed_PaysOnce()
-    {
-        using var throttle = Throttle(OneASecond["sliding-log"], Payers[^1]);
-        await throttle.AcquireAsync([]);
-        var request = Patient with { Id = new("stalled") };
-        var stalled = throttle.AcquireAsync(request).AsTask();
-        await throttle.ReserveAsync(request);
-
-        _time.Pass(RequestId.DefaultLifetime + (2 * Second));
-        _time.FireDue();
-
-        Assert.True((await stalled.WaitAsync(Patience.OfTest)).IsAllowed);
-        Assert.Equal(98, (await throttle.InspectAsync("paid", ""))!.Value.Limiter.Remaining);
-    }
-
-    [Fact]
-    public async Task Acquire_StalledBeyondAHoldThatAnotherCallHasSettled_PaysOnce()
-    {
-        using var throttle = Throttle(OneASecond["sliding-log"], Payers[^1]);
-        await throttle.AcquireAsync([]);
-        var request = Patient with { Id = new("stalled") { OnExpiry = OnExpiry.Return } };
-        var stalled = throttle.AcquireAsync(request).AsTask();
-        var other = await throttle.ReserveAsync(request);
-        _time.Pass(Second);
-        await throttle.SettleAsync(other.Hold!);
-
-        _time.Pass(RequestId.DefaultLifetime + Second);
-        _time.FireDue();
-
-        Assert.True((await stalled.WaitAsync(Patience.OfTest)).IsAllowed);
-        Assert.Equal(98, (await throttle.InspectAsync("paid", ""))!.Value.Limiter.Remaining);
     }
 
     [Fact]

@@ -2,7 +2,6 @@ using System.Net;
 using Throttle.AspNetCore.Outgoing;
 using Throttle.Core;
 using Throttle.Core.Buckets;
-using Throttle.Core.Failures;
 using Throttle.Core.Limiters;
 using Throttle.Core.Local;
 using Throttle.Core.Rules;
@@ -124,15 +123,28 @@ public sealed class LateRemoteCallerTests : IAsyncLifetime, IDisposable
     [Theory]
     [InlineData(null)]
     [InlineData("late")]
-    public async Task Acquire_StalledAndCreditsDoNotComeBack_GoesLateAndPaysOnce(string? id)
+    public async Task Acquire_StalledAndCreditsDoNotComeBack_WaitsForANewTurnAndPaysOnce(string? id)
     {
         await StartAsync(OneASecond("bucket"), Credits, Places);
         _watched.TakesPermitsBack = false;
 
-        var decision = await (await StallInAcquireAsync(IdOf(id))).WaitAsync(Patience.OfTest);
+        var decision = await GoAfterASecondAsync(await StallInAcquireAsync(IdOf(id)));
 
-        Assert.Equal((true, 1), (decision.IsAllowed, _watched.Asked));
+        Assert.Equal((true, 3), (decision.IsAllowed, decision.Rules.Count));
         Assert.Equal((8, 0), (await RemainingAsync(Credits), await RemainingAsync(Places)));
+    }
+
+    [Fact]
+    public async Task Acquire_BlockedDuringTheWaitForANewTurn_IsRefusedAndEndsItsLease()
+    {
+        await StartAsync(OneASecond("bucket"), Credits, Places);
+        _watched.TakesPermitsBack = false;
+        var stalled = await StallInAcquireAsync(id: null);
+        await _watched.UntilAskedAsync(times: 2);
+
+        await _local.Rules.SetOverrideAsync(new("rate", "", new BlockSpec(), EditNote.Program));
+
+        Assert.Equal((false, 1), ((await GoAfterASecondAsync(stalled)).IsAllowed, await RemainingAsync(Places)));
     }
 
     [Fact]
@@ -199,22 +211,19 @@ public sealed class LateRemoteCallerTests : IAsyncLifetime, IDisposable
 
         var stalled = await StallInAcquireAsync(new("late"), stall: 2 * RequestId.DefaultLifetime);
 
-        await Eventually.IsTrueAsync(() => stalled.IsCompleted || _watched.Asked == 2, "the client asks again");
-        Assert.False(stalled.IsCompleted);
-        _serverTime.Advance(Second);
-        Assert.True((await stalled.WaitAsync(Patience.OfTest)).IsAllowed);
+        Assert.True((await GoAfterASecondAsync(stalled)).IsAllowed);
         Assert.Equal(8, await RemainingAsync(Credits));
     }
 
     [Fact]
-    public async Task Acquire_StalledUntilAQuotaHasForgottenItsId_GoesLateAndPaysEachOnce()
+    public async Task Acquire_StalledUntilAQuotaHasForgottenItsId_WaitsForANewTurnAndPaysEachOnce()
     {
         var daily = LimitBy.FixedWindow("daily", 9, "1d");
         await StartAsync(OneASecond("bucket"), Credits, daily, Places);
 
         var stalled = await StallInAcquireAsync(new("late"), stall: 2 * RequestId.DefaultLifetime);
 
-        Assert.Equal((true, 1), ((await stalled.WaitAsync(Patience.OfTest)).IsAllowed, _watched.Asked));
+        Assert.True((await GoAfterASecondAsync(stalled)).IsAllowed);
         Assert.Equal((8, 8, 0), (await RemainingAsync(Credits), await RemainingAsync(daily), await RemainingAsync(Places)));
     }
 
@@ -227,10 +236,7 @@ public sealed class LateRemoteCallerTests : IAsyncLifetime, IDisposable
 
         var stalled = await StallInAcquireAsync(new("late") { Lifetime = Second });
 
-        await Eventually.IsTrueAsync(() => stalled.IsCompleted || _watched.Asked == 2, "the client asks again");
-        Assert.False(stalled.IsCompleted);
-        _serverTime.Advance(Second);
-        Assert.True((await stalled.WaitAsync(Patience.OfTest)).IsAllowed);
+        Assert.True((await GoAfterASecondAsync(stalled)).IsAllowed);
     }
 
     [Fact]
@@ -282,15 +288,15 @@ public sealed class LateRemoteCallerTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task Handler_StalledBeyondTheLifeOfItsId_GoesLateAndPaysOnce()
+    public async Task Handler_StalledBeyondTheLifeOfItsId_WaitsForANewTurnAndPaysOnce()
     {
         await StartAsync(OneASecond("bucket"), Credits);
         using var client = CreateClient();
 
         var call = await StallInHandlerAsync(client, RequestId.MaxLifetime + Stall);
-        await _clientTime.FireUntilAsync(call, "the call is sent");
+        await _clientTime.FireUntilAsync(Task.WhenAny(call, _watched.UntilAskedAsync(times: 1)), "the call wakes");
 
-        Assert.Equal(HttpStatusCode.OK, (await call).StatusCode);
+        Assert.Equal(HttpStatusCode.OK, (await GoAfterASecondAsync(call, asks: 1)).StatusCode);
         Assert.Equal(8, await RemainingAsync(Credits));
     }
 
@@ -352,61 +358,21 @@ public sealed class LateRemoteCallerTests : IAsyncLifetime, IDisposable
         return call;
     }
 
+    /// <summary>Checks that a caller waits in the server again, and lets its instant come.</summary>
+    private async Task<TResult> GoAfterASecondAsync<TResult>(Task<TResult> stalled, int asks = 2)
+    {
+        await Eventually.IsTrueAsync(() => stalled.IsCompleted || _watched.Asked == asks, "the client asks again");
+        Assert.Equal((false, false), (stalled.IsCompleted, _watched.Latest.IsCompleted));
+        _serverTime.Advance(Second);
+        return await stalled.WaitAsync(Patience.OfTest);
+    }
+
     private HttpClient CreateClient() =>
         new(new ThrottleHandler(_remote, new() { TimeProvider = _clientTime }) { InnerHandler = new OkApi() });
 
     private async Task TakeRateAsync() => Assert.True((await _local.AcquireAsync(new ThrottleRequest([]) { Rule = "rate" })).IsAllowed);
 
     private async Task<long> RemainingAsync(Rule rule) => (await _local.InspectAsync(rule.Id, ""))!.Value.Limiter.Remaining;
-
-    private sealed class WatchedThrottle(IThrottle inner) : DelegatingThrottle
-    {
-        private readonly TaskCompletionSource _confirmed = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        private volatile int _asked;
-
-        /// <summary>Completes with the first return that succeeds.</summary>
-        public Task Confirmed => _confirmed.Task;
-
-        public int Asked => _asked;
-
-        /// <summary>The answer to the latest request.</summary>
-        public Task Latest { get; private set; } = Task.CompletedTask;
-
-        public Task ReturnsGoOn { get; set; } = Task.CompletedTask;
-
-        public Action? AfterAsking { get; set; }
-
-        public bool TakesPermitsBack { get; set; } = true;
-
-        public bool ConfirmsReturns { get; set; } = true;
-
-        protected override IThrottle Inner => inner;
-
-        /// <summary>Returns when so many requests have their answers or their timers.</summary>
-        public Task UntilAskedAsync(int times) => Eventually.IsTrueAsync(() => _asked == times, $"the client has asked {times} times");
-
-        public override ValueTask<Decision> AcquireAsync(ThrottleRequest request, CancellationToken cancellationToken = default)
-        {
-            var asking = inner.AcquireAsync(request, cancellationToken).AsTask();
-            Latest = asking;
-            Interlocked.Increment(ref _asked);
-            AfterAsking?.Invoke();
-            return new(asking);
-        }
-
-        public override async ValueTask<bool> ReturnAsync(Decision decision, CancellationToken cancellationToken = default)
-        {
-            await ReturnsGoOn;
-            var isReturned = TakesPermitsBack && await inner.ReturnAsync(decision, cancellationToken);
-            if (!TakesPermitsBack || !ConfirmsReturns)
-            {
-                throw new FailureException(Failure.Of(FailureReason.NoAnswer));
-            }
-
-            _confirmed.TrySetResult();
-            return isReturned;
-        }
-    }
 
     private sealed class OkApi : HttpMessageHandler
     {
