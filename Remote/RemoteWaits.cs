@@ -20,6 +20,7 @@ internal sealed class RemoteWaits(IThrottle throttle, AskConnection connection, 
         ThrottleRequest request, Func<ThrottleRequest, KeptAnswer, ValueTask<Decision>> ask, CancellationToken cancellationToken)
     {
         var deadline = Ticks.Add(clock.Now, request.MaxWait.Ticks);
+        var wasLate = false;
         while (true)
         {
             using var kept = new KeptAnswer(connection);
@@ -40,7 +41,7 @@ internal sealed class RemoteWaits(IThrottle throttle, AskConnection connection, 
             var isLate = request.MaxWait > TimeSpan.Zero && !isReplay && _late.IsLate(decision, lateTicks);
             if (!isLate)
             {
-                return decision;
+                return wasLate ? await _turns.CheckRepeatAsync(request, decision, cancellationToken).ConfigureAwait(false) : decision;
             }
 
             if (!await TryReturnAsync(decision, kept).ConfigureAwait(false))
@@ -48,6 +49,7 @@ internal sealed class RemoteWaits(IThrottle throttle, AskConnection connection, 
                 return await TakeNewTurnAsync(request, decision, lateTicks, cancellationToken).ConfigureAwait(false);
             }
 
+            wasLate = true;
             request = request with { MaxWait = Ticks.ToTimeSpan(Math.Max(0, deadline - clock.Now)) };
         }
     }

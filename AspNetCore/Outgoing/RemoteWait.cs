@@ -49,15 +49,13 @@ internal sealed class RemoteWait(IThrottle throttle, MonotonicClock clock)
         var begunAt = clock.Now;
         await ForAsync(decision.Delay, cancellationToken).ConfigureAwait(false);
         var lateTicks = clock.Now - begunAt - decision.Delay.Ticks;
-
-        // Cancelling the hold of a repeat would also refund its first call.
-        var isLate = !decision.IsRepeated && _late.IsLate(decision, lateTicks);
-        if (!isLate)
+        if (!_late.IsLate(decision, lateTicks))
         {
             return true;
         }
 
-        if (!await _holds.TryReturnAsync(decision, keepsItsId: request.Id is not null).ConfigureAwait(false))
+        // Cancelling the hold of a repeat would also refund its first call.
+        if (decision.IsRepeated || !await _holds.TryReturnAsync(decision, keepsItsId: request.Id is not null).ConfigureAwait(false))
         {
             var refusal = await _turns.WaitAsync(request, decision, lateTicks, cancellationToken).ConfigureAwait(false);
             return refusal is null;

@@ -10,6 +10,23 @@ internal sealed class NewTurns(IThrottle throttle, MonotonicClock clock)
     // A refusal would cost the caller its payment, so its own wait does not apply. No server accepts a longer one.
     private const long LongestWaitTicks = TimeSpan.TicksPerHour;
 
+    private readonly Lateness _lateness = new(clock);
+
+    /// <summary>Checks the answer to a late caller that has asked again. It repeats the missed instant if another call has the id.</summary>
+    /// <returns>The same answer, or the refusal of a new turn.</returns>
+    public async Task<Decision> CheckRepeatAsync(ThrottleRequest asked, Decision again, CancellationToken cancellationToken)
+    {
+        var lateTicks = clock.Now - again.At.UtcTicks;
+        var isMissed = again is { IsAllowed: true, IsRepeated: true } && lateTicks > _lateness.ToleranceOf(again);
+        if (!isMissed)
+        {
+            return again;
+        }
+
+        var refusal = await WaitAsync(asked, again, lateTicks, cancellationToken).ConfigureAwait(false);
+        return refusal ?? again;
+    }
+
     /// <summary>Waits for new permits of the rates that have granted a decision.</summary>
     /// <returns>The refusal; null if the caller may go now.</returns>
     public Task<Decision?> WaitAsync(ThrottleRequest asked, Decision granted, long lateTicks, CancellationToken cancellationToken) =>

@@ -24,6 +24,7 @@ public sealed partial class ThrottleEngine : IThrottle
     private readonly DecisionMonitor? _monitor;
     private readonly RequestMatcher _matcher;
     private readonly Blocks _blocks;
+    private readonly NewTurns _turns;
     private readonly Enforcement _enforcement;
     private readonly DecisionMaker _decisions;
     private readonly FormerPayers _formerPayers;
@@ -58,7 +59,8 @@ public sealed partial class ThrottleEngine : IThrottle
         var allOrNone = new AllOrNone(buckets, clock);
         Pauses = new(buckets, clock);
         _blocks = new(rules, _matcher, clock);
-        var due = new DueCallers(clock, allOrNone, Pauses, _blocks, new(this, clock));
+        _turns = new(this, clock);
+        var due = new DueCallers(clock, allOrNone, Pauses, _blocks, _turns);
         _enforcement = new(buckets, clock, allOrNone, new(buckets, clock, allOrNone), new(buckets, allOrNone, _decisions), Pauses, due);
         _formerPayers = new(buckets, _matcher, clock);
         _excess = new(buckets, rules.Overrides, clock, instruments);
@@ -209,7 +211,29 @@ public sealed partial class ThrottleEngine : IThrottle
         }
 
         request = request with { MaxWait = Ticks.ToTimeSpan(Math.Max(0, Ticks.Add(all.AskedAt, all.MaxWaitTicks) - _clock.Now)) };
-        return await DecideAsync(request, waitUntilDue, cancellationToken).ConfigureAwait(false);
+        var asking = all.Once is { WasLate: true }
+            ? AskLateAsync(request, waitUntilDue, cancellationToken)
+            : DecideAsync(request, waitUntilDue, cancellationToken);
+        return await asking.ConfigureAwait(false);
+    }
+
+    /// <summary>Asks again for a caller with an id that has missed its instant.</summary>
+    private async ValueTask<Decision> AskLateAsync(ThrottleRequest request, bool waitUntilDue, CancellationToken cancellationToken)
+    {
+        var again = await DecideAsync(request, waitUntilDue, cancellationToken).ConfigureAwait(false);
+        Decision? answer = null;
+        try
+        {
+            answer = await _turns.CheckRepeatAsync(request, again, cancellationToken).ConfigureAwait(false);
+            return answer;
+        }
+        finally
+        {
+            if (answer != again)
+            {
+                await ReturnAsync(again.AsUnseen(), CancellationToken.None).ConfigureAwait(false);
+            }
+        }
     }
 
     private BucketRequests WithChains(BucketRequests all, ThrottleRequest request, Dictionary<int, OverflowLink?>? formerPayers) =>

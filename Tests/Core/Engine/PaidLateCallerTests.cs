@@ -37,6 +37,8 @@ public sealed class PaidLateCallerTests : IDisposable
 
     public static TheoryData<string, string> RatesAndPayers => Combinations.Of(OneASecond.Keys, "quota", "credits", "both", "overflow");
 
+    public static TheoryData<string, bool> RatesAndWaits => Combinations.Of(OneASecond.Keys, false, true);
+
     public void Dispose()
     {
         _leaving.Dispose();
@@ -75,6 +77,48 @@ public sealed class PaidLateCallerTests : IDisposable
 
         await AssertGoesAfterAsync(stalled, Second);
         Assert.Equal(97, await RemainingAsync(Credits));
+    }
+
+    [Theory]
+    [MemberData(nameof(RatesAndWaits))]
+    public async Task Acquire_AnotherCallStillHasItsId_WaitsForANewTurnAndPaysOnce(string algorithm, bool isWaitOver)
+    {
+        var stalled = await BeginWaitAsync([OneASecond[algorithm], Daily, Credits]);
+        await _throttle.ReserveAsync(Request);
+
+        await StallAsync(isWaitOver ? Request.MaxWait + Second : 3 * Second);
+
+        await AssertGoesAfterAsync(stalled, Second);
+        Assert.Equal((97, 97), (await RemainingAsync(Daily), await RemainingAsync(Credits)));
+    }
+
+    [Fact]
+    public async Task Acquire_CancelledAfterTheOtherCallWithItsId_PaysNothing()
+    {
+        var stalled = await BeginWaitAsync([Rate, Credits]);
+        var other = await _throttle.ReserveAsync(Request);
+        await StallAsync(3 * Second);
+        await WakeAsync(stalled);
+        await _throttle.ReturnAsync(other.AsUnseen());
+        Assert.Equal(97, await RemainingAsync(Credits));
+
+        await _leaving.CancelAsync();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => stalled.WaitAsync(Patience.OfTest));
+        Assert.Equal(98, await RemainingAsync(Credits));
+    }
+
+    [Fact]
+    public async Task Acquire_RepeatOfACallThatHasGone_TakesNoTurn()
+    {
+        var first = await BeginWaitAsync([Rate, Credits]);
+        _time.Pass(Second);
+        await _time.FireUntilAsync(first, "the first call goes");
+        _time.Pass(3 * Second);
+
+        var repeat = await _throttle.AcquireAsync(Request).AsTask().WaitAsync(Patience.OfTest);
+
+        Assert.Equal((true, 1, 98), (repeat.IsRepeated, await RemainingAsync(Rate), await RemainingAsync(Credits)));
     }
 
     [Fact]

@@ -86,6 +86,33 @@ public sealed class LateRemoteCallerTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task Acquire_StalledWhileAnotherCallHasItsId_WaitsForANewTurnAndPaysOnce()
+    {
+        await StartAsync(OneASecond("log"), Credits);
+        await _local.ReserveAsync(new ThrottleRequest([], MaxWait: Stall) { Id = new("late") });
+
+        var stalled = await StallInAcquireAsync(new("late"));
+
+        Assert.True((await GoAfterASecondAsync(stalled, asks: 3)).IsAllowed);
+        Assert.Equal(8, await RemainingAsync(Credits));
+    }
+
+    [Fact]
+    public async Task Handler_StalledWhileAnotherCallHasItsId_WaitsForANewTurnAndPaysOnce()
+    {
+        await StartAsync(OneASecond("log"), Credits);
+        var request = new ThrottleRequest([], MaxWait: Stall) { Id = new("late") };
+        await _local.ReserveAsync(request);
+        using var client = CreateClient(request);
+
+        var call = await StallInHandlerAsync(client, Stall);
+        await _clientTime.FireUntilAsync(Task.WhenAny(call, _watched.UntilAskedAsync(times: 1)), "the call wakes");
+
+        Assert.Equal(HttpStatusCode.OK, (await GoAfterASecondAsync(call, asks: 1)).StatusCode);
+        Assert.Equal(8, await RemainingAsync(Credits));
+    }
+
+    [Fact]
     public async Task Acquire_StalledOnAStreamThatHasFilledUp_WaitsForANewInstantAndPaysOnce()
     {
         await StartAsync(OneASecond("bucket"), Credits);
@@ -367,8 +394,8 @@ public sealed class LateRemoteCallerTests : IAsyncLifetime, IDisposable
         return await stalled.WaitAsync(Patience.OfTest);
     }
 
-    private HttpClient CreateClient() =>
-        new(new ThrottleHandler(_remote, new() { TimeProvider = _clientTime }) { InnerHandler = new OkApi() });
+    private HttpClient CreateClient(ThrottleRequest request = default) =>
+        new(new ThrottleHandler(_remote, new() { TimeProvider = _clientTime, Ask = _ => request }) { InnerHandler = new OkApi() });
 
     private async Task TakeRateAsync() => Assert.True((await _local.AcquireAsync(new ThrottleRequest([]) { Rule = "rate" })).IsAllowed);
 
