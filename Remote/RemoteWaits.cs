@@ -10,6 +10,7 @@ internal sealed class RemoteWaits(IThrottle throttle, AskConnection connection, 
 {
     private readonly LateDecisions _late = new(clock);
     private readonly StallWatch _stalls = new(clock);
+    private readonly OverdueHolds _holds = new(throttle, clock.Time);
     private readonly NewTurns _turns = new(throttle, clock);
 
     /// <summary>Whether a request could be late.</summary>
@@ -82,8 +83,13 @@ internal sealed class RemoteWaits(IThrottle throttle, AskConnection connection, 
             return true;
         }
 
-        // The server is lost or of version 0.4.0, or a payer has forgotten the id. A repeat of a known id would get the same permits.
-        if (decision.Hold is not null || decision.Rules.Any(LateDecisions.IsLasting))
+        // The server is lost or of version 0.4.0, or a payer has forgotten the id. Any server can cancel a hold.
+        if (decision.Hold is not null)
+        {
+            return await _holds.TryReturnAsync(decision, keepsItsId: true).ConfigureAwait(false);
+        }
+
+        if (decision.Rules.Any(LateDecisions.IsLasting))
         {
             return false;
         }

@@ -54,8 +54,7 @@ internal sealed class RemoteWait(IThrottle throttle, MonotonicClock clock)
             return true;
         }
 
-        // Cancelling the hold of a repeat would also refund its first call.
-        if (decision.IsRepeated || !await _holds.TryReturnAsync(decision, keepsItsId: request.Id is not null).ConfigureAwait(false))
+        if (!await _holds.TryReturnAsync(decision, keepsItsId: request.Id is not null).ConfigureAwait(false))
         {
             var refusal = await _turns.WaitAsync(request, decision, lateTicks, cancellationToken).ConfigureAwait(false);
             return refusal is null;

@@ -155,10 +155,24 @@ public sealed class LateRemoteCallerTests : IAsyncLifetime, IDisposable
         await StartAsync(OneASecond("bucket"), Credits, Places);
         _watched.TakesPermitsBack = false;
 
-        var decision = await GoAfterASecondAsync(await StallInAcquireAsync(IdOf(id)));
+        var decision = await GoAfterASecondAsync(await StallInAcquireAsync(IdOf(id)), asks: id is null ? 2 : 3);
 
         Assert.Equal((true, 3), (decision.IsAllowed, decision.Rules.Count));
         Assert.Equal((8, 0), (await RemainingAsync(Credits), await RemainingAsync(Places)));
+    }
+
+    [Fact]
+    public async Task Acquire_StalledAndItsStreamCannotReturnIt_GetsANewHoldWithItsWholeTtl()
+    {
+        await StartAsync(OneASecond("bucket"), Credits);
+        _watched.LostReturns = 1;
+        var stalled = await StallInAcquireAsync(new("late") { Lifetime = Stall });
+        var decision = await GoAfterASecondAsync(stalled);
+
+        _serverTime.Advance(Stall - Second);
+        await _remote.SettleAsync(decision.Hold!, cost: 0);
+
+        Assert.Equal(9, await RemainingAsync(Credits));
     }
 
     [Fact]

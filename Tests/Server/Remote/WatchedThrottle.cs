@@ -23,6 +23,9 @@ internal sealed class WatchedThrottle(IThrottle inner) : DelegatingThrottle
 
     public bool TakesPermitsBack { get; set; } = true;
 
+    /// <summary>The number of further returns that fail without effect.</summary>
+    public int LostReturns { get; set; }
+
     public bool ConfirmsReturns { get; set; } = true;
 
     protected override IThrottle Inner => inner;
@@ -42,8 +45,9 @@ internal sealed class WatchedThrottle(IThrottle inner) : DelegatingThrottle
     public override async ValueTask<bool> ReturnAsync(Decision decision, CancellationToken cancellationToken = default)
     {
         await ReturnsGoOn;
-        var isReturned = TakesPermitsBack && await inner.ReturnAsync(decision, cancellationToken);
-        if (!TakesPermitsBack || !ConfirmsReturns)
+        var hasEffect = TakesPermitsBack && LostReturns-- <= 0;
+        var isReturned = hasEffect && await inner.ReturnAsync(decision, cancellationToken);
+        if (!hasEffect || !ConfirmsReturns)
         {
             throw new FailureException(Failure.Of(FailureReason.NoAnswer));
         }

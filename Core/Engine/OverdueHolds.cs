@@ -1,8 +1,6 @@
-using Throttle.Core;
-using Throttle.Core.Engine;
 using Throttle.Core.Failures;
 
-namespace Throttle.AspNetCore.Outgoing;
+namespace Throttle.Core.Engine;
 
 /// <summary>Gives the permits of a late call back to a server, by the hold of its decision.</summary>
 internal sealed class OverdueHolds(IThrottle throttle, TimeProvider time)
@@ -15,6 +13,12 @@ internal sealed class OverdueHolds(IThrottle throttle, TimeProvider time)
     /// <returns>False if the server would charge the call twice for asking again.</returns>
     public async ValueTask<bool> TryReturnAsync(Decision decision, bool keepsItsId)
     {
+        // Cancelling the hold of a repeat would also refund its first call.
+        if (decision.IsRepeated)
+        {
+            return false;
+        }
+
         var lasting = decision.Rules.Where(LateDecisions.IsLasting).Select(answer => answer.Rule.BucketsId).ToList();
         try
         {
