@@ -135,7 +135,8 @@ public sealed partial class RemoteThrottle : IThrottle, IRemoteThrottle, IDispos
     }
 
     private ValueTask<Decision> WaitAsync(in ThrottleRequest request, CancellationToken cancellationToken) =>
-        _waits.AcquireAsync(request, (asked, kept) => AskAsync(asked, new() { WhenDue = true }, kept, cancellationToken), cancellationToken);
+        _waits.AcquireAsync(
+            request, (asked, kept) => AskAsync(asked, new() { WhenDue = true }, kept, cancellationToken), cancellationToken);
 
     private ValueTask<Decision> AskAsync(in ThrottleRequest request, bool whenDue, CancellationToken cancellationToken) =>
         cancellationToken.IsCancellationRequested ? ValueTask.FromCanceled<Decision>(cancellationToken)

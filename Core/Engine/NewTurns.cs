@@ -12,7 +12,7 @@ internal sealed class NewTurns(IThrottle throttle, MonotonicClock clock)
 
     private readonly Lateness _lateness = new(clock);
 
-    /// <summary>Checks the answer to a late caller that has asked again. It repeats the missed instant if another call has the id.</summary>
+    /// <summary>Checks the second answer to a late caller. If another call has the id, it repeats the missed instant.</summary>
     /// <returns>The same answer, or the refusal of a new turn.</returns>
     public async Task<Decision> CheckRepeatAsync(ThrottleRequest asked, Decision again, CancellationToken cancellationToken)
     {

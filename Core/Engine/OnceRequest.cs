@@ -76,7 +76,7 @@ internal sealed class OnceRequest(IBuckets buckets, RequestNote request, Granted
             ? await buckets.RunAsync(call, new WithdrawOp(request.Id, grant.Call, cause), CancellationToken.None).ConfigureAwait(false)
             : new(0);
 
-    /// <summary>If the id has expired, withdraws the call from the payer that forgets ids first. That is a quota before a balance.</summary>
+    /// <summary>If the id has expired, withdraws the call from the payer that forgets ids first: a quota before a balance.</summary>
     /// <param name="paid">The buckets that have granted permits.</param>
     /// <param name="lateTicks">The time since the caller's instant.</param>
     /// <returns>False if the request stays charged, because the payer has forgotten it or another call holds it.</returns>
