@@ -5,7 +5,7 @@ using Throttle.Remote.Asking;
 
 namespace Throttle.Remote;
 
-/// <summary>Lets callers that wait in the server ask again, if this process has stalled beyond their instants.</summary>
+/// <summary>Lets callers that wait in the server ask again, if a stall or a failover has lasted beyond their instants.</summary>
 internal sealed class RemoteWaits(IThrottle throttle, AskConnection connection, MonotonicClock clock)
 {
     private readonly LateDecisions _late = new(clock);
@@ -35,6 +35,12 @@ internal sealed class RemoteWaits(IThrottle throttle, AskConnection connection, 
             finally
             {
                 lateTicks = _stalls.End(begunAt);
+            }
+
+            // A resent request gets the instant that the lost server had granted.
+            if (kept.IsResent && decision.IsRepeated)
+            {
+                lateTicks = Math.Max(lateTicks, clock.Now - decision.At.UtcTicks);
             }
 
             // The id of a repeat that has not waited may be near its end.
@@ -78,6 +84,12 @@ internal sealed class RemoteWaits(IThrottle throttle, AskConnection connection, 
     /// <returns>False if the caller could pay a quota or credits twice by asking again.</returns>
     private async Task<bool> TryReturnAsync(Decision decision, KeptAnswer kept)
     {
+        // The lost server still holds the request, so only a cancellation ends it.
+        if (kept.IsResent && decision.IsRepeated && !NewTurns.AreEnoughFor(decision))
+        {
+            return await _holds.TryCancelAsync(decision, keepsItsId: true).ConfigureAwait(false);
+        }
+
         if (await kept.TryReturnOverdueAsync().ConfigureAwait(false))
         {
             return true;

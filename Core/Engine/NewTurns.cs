@@ -12,6 +12,10 @@ internal sealed class NewTurns(IThrottle throttle, MonotonicClock clock)
 
     private readonly Lateness _lateness = new(clock);
 
+    /// <summary>Whether a new turn replaces a missed instant. The ttl of a hold would run on, and overflows are not asked.</summary>
+    public static bool AreEnoughFor(Decision granted) =>
+        granted.Request is not { IsHold: true } && granted.Rules.All(answer => answer.Rule.Overflow is null);
+
     /// <summary>Checks the second answer to a late caller. If another call has the id, it repeats the missed instant.</summary>
     /// <returns>The same answer, or the refusal of a new turn.</returns>
     public async Task<Decision> CheckRepeatAsync(ThrottleRequest asked, Decision again, CancellationToken cancellationToken)

@@ -7,18 +7,17 @@ internal sealed class OverdueHolds(IThrottle throttle, TimeProvider time)
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
 
+    /// <summary>Cancels the hold, unless the call is a repeat. That would also refund its first call.</summary>
+    /// <inheritdoc cref="TryCancelAsync"/>
+    public ValueTask<bool> TryReturnAsync(Decision decision, bool keepsItsId) =>
+        decision.IsRepeated ? new(false) : TryCancelAsync(decision, keepsItsId);
+
     /// <summary>Returns quotas and credits first, so that a call which stays charged still has its other permits.</summary>
     /// <param name="decision">The decision of the call.</param>
     /// <param name="keepsItsId">Whether the call would ask again with the same id.</param>
     /// <returns>False if the server would charge the call twice for asking again.</returns>
-    public async ValueTask<bool> TryReturnAsync(Decision decision, bool keepsItsId)
+    public async ValueTask<bool> TryCancelAsync(Decision decision, bool keepsItsId)
     {
-        // Cancelling the hold of a repeat would also refund its first call.
-        if (decision.IsRepeated)
-        {
-            return false;
-        }
-
         var lasting = decision.Rules.Where(LateDecisions.IsLasting).Select(answer => answer.Rule.BucketsId).ToList();
         try
         {

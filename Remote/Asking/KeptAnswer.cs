@@ -8,9 +8,13 @@ internal sealed class KeptAnswer(AskConnection connection) : IDisposable
 {
     private PendingAsk? _ask;
 
+    /// <summary>Whether the request was sent again, because its first server was lost or has stopped.</summary>
+    public bool IsResent { get; private set; }
+
     /// <summary>Keeps the answer to a request that is about to be sent, in place of an earlier attempt.</summary>
     public void Keep(PendingAsk ask)
     {
+        IsResent = _ask is not null;
         Dispose();
         ask.IsKept = true;
         _ask = ask;

@@ -21,6 +21,9 @@ internal sealed class WatchedThrottle(IThrottle inner) : DelegatingThrottle
 
     public Action? AfterAsking { get; set; }
 
+    /// <summary>Whether the next request keeps its permits and gets no answer, as if the server crashed during its wait.</summary>
+    public bool LosesNextAnswer { get; set; }
+
     public bool TakesPermitsBack { get; set; } = true;
 
     /// <summary>The number of further returns that fail without effect.</summary>
@@ -35,7 +38,9 @@ internal sealed class WatchedThrottle(IThrottle inner) : DelegatingThrottle
 
     public override ValueTask<Decision> AcquireAsync(ThrottleRequest request, CancellationToken cancellationToken = default)
     {
-        var asking = inner.AcquireAsync(request, cancellationToken).AsTask();
+        var asking = LosesNextAnswer
+            ? LoseAnswerAsync(request, cancellationToken)
+            : inner.AcquireAsync(request, cancellationToken).AsTask();
         Latest = asking;
         Interlocked.Increment(ref _asked);
         AfterAsking?.Invoke();
@@ -54,5 +59,12 @@ internal sealed class WatchedThrottle(IThrottle inner) : DelegatingThrottle
 
         _confirmed.TrySetResult();
         return isReturned;
+    }
+
+    private async Task<Decision> LoseAnswerAsync(ThrottleRequest request, CancellationToken cancellationToken)
+    {
+        LosesNextAnswer = false;
+        await inner.ReserveAsync(request, cancellationToken);
+        return await new TaskCompletionSource<Decision>().Task.WaitAsync(cancellationToken);
     }
 }
