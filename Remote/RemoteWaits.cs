@@ -21,7 +21,7 @@ internal sealed class RemoteWaits(IThrottle throttle, AskConnection connection, 
         ThrottleRequest request, Func<ThrottleRequest, KeptAnswer, ValueTask<Decision>> ask, CancellationToken cancellationToken)
     {
         var deadline = Ticks.Add(clock.Now, request.MaxWait.Ticks);
-        var wasLate = false;
+        long? missedAt = null;
         while (true)
         {
             using var kept = new KeptAnswer(connection);
@@ -48,7 +48,9 @@ internal sealed class RemoteWaits(IThrottle throttle, AskConnection connection, 
             var isLate = request.MaxWait > TimeSpan.Zero && !isReplay && _late.IsLate(decision, lateTicks);
             if (!isLate)
             {
-                return wasLate ? await _turns.CheckRepeatAsync(request, decision, cancellationToken).ConfigureAwait(false) : decision;
+                return missedAt is { } instant
+                    ? await _turns.CheckRepeatAsync(request, decision, instant, cancellationToken).ConfigureAwait(false)
+                    : decision;
             }
 
             if (!await TryReturnAsync(decision, kept).ConfigureAwait(false))
@@ -56,7 +58,7 @@ internal sealed class RemoteWaits(IThrottle throttle, AskConnection connection, 
                 return await TakeNewTurnAsync(request, decision, lateTicks, cancellationToken).ConfigureAwait(false);
             }
 
-            wasLate = true;
+            missedAt = decision.Rules.Where(Lateness.IsTimed).Max(answer => answer.Limiter.Grant.ValidAt);
             request = request with { MaxWait = Ticks.ToTimeSpan(Math.Max(0, deadline - clock.Now)) };
         }
     }

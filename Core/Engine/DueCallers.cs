@@ -97,7 +97,7 @@ internal sealed class DueCallers(MonotonicClock clock, AllOrNone allOrNone, Paus
             return !await TryTakeNewTurnAsync(asked, request, cancellationToken).ConfigureAwait(false);
         }
 
-        request.Once?.WasLate = true;
+        request.Once?.MissedAt = late.Max(place => request.Answers[place].Value.Grant.ValidAt);
         await allOrNone.ReturnAllAsync(request, WithdrawCause.Refused, late).ConfigureAwait(false);
         return true;
     }

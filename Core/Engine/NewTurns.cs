@@ -10,24 +10,25 @@ internal sealed class NewTurns(IThrottle throttle, MonotonicClock clock)
     // A refusal would cost the caller its payment, so its own wait does not apply. No server accepts a longer one.
     private const long LongestWaitTicks = TimeSpan.TicksPerHour;
 
-    private readonly Lateness _lateness = new(clock);
-
     /// <summary>Whether a new turn replaces a missed instant. The ttl of a hold would run on, and overflows are not asked.</summary>
     public static bool AreEnoughFor(Decision granted) =>
         granted.Request is not { IsHold: true } && granted.Rules.All(answer => answer.Rule.Overflow is null);
 
     /// <summary>Checks the second answer to a late caller. If another call has the id, it repeats the missed instant.</summary>
+    /// <param name="asked">The request.</param>
+    /// <param name="again">The second answer.</param>
+    /// <param name="missedAt">The instant of the first answer, on the clocks of the buckets.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The same answer, or the refusal of a new turn.</returns>
-    public async Task<Decision> CheckRepeatAsync(ThrottleRequest asked, Decision again, CancellationToken cancellationToken)
+    public async Task<Decision> CheckRepeatAsync(ThrottleRequest asked, Decision again, long missedAt, CancellationToken cancellationToken)
     {
-        var lateTicks = clock.Now - again.At.UtcTicks;
-        var isMissed = again is { IsAllowed: true, IsRepeated: true } && lateTicks > _lateness.ToleranceOf(again);
+        var isMissed = again.IsAllowed && again.Rules.Any(answer => Lateness.IsTimed(answer) && answer.Limiter.Grant.ValidAt <= missedAt);
         if (!isMissed)
         {
             return again;
         }
 
-        var refusal = await WaitAsync(asked, again, lateTicks, cancellationToken).ConfigureAwait(false);
+        var refusal = await WaitAsync(asked, again, lateTicks: clock.Now - missedAt, cancellationToken).ConfigureAwait(false);
         return refusal ?? again;
     }
 

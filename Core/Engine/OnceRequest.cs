@@ -25,8 +25,8 @@ internal sealed class OnceRequest(IBuckets buckets, RequestNote request, Granted
     /// <summary>Keeps the id alive; null if the caller may not wait.</summary>
     public IdKeeper? Keeper { get; set; }
 
-    /// <summary>Whether the caller has missed its instant, and asks again.</summary>
-    public bool WasLate { get; set; }
+    /// <summary>The instant that the caller has missed, in ticks; null unless it asks again for that reason.</summary>
+    public long? MissedAt { get; set; }
 
     /// <summary>The buckets that have granted the call.</summary>
     public GrantedCall? Granted => Volatile.Read(ref _granted);

@@ -211,20 +211,21 @@ public sealed partial class ThrottleEngine : IThrottle
         }
 
         request = request with { MaxWait = Ticks.ToTimeSpan(Math.Max(0, Ticks.Add(all.AskedAt, all.MaxWaitTicks) - _clock.Now)) };
-        var asking = all.Once is { WasLate: true }
-            ? AskLateAsync(request, waitUntilDue, cancellationToken)
+        var asking = all.Once?.MissedAt is { } missedAt
+            ? AskLateAsync(request, missedAt, waitUntilDue, cancellationToken)
             : DecideAsync(request, waitUntilDue, cancellationToken);
         return await asking.ConfigureAwait(false);
     }
 
     /// <summary>Asks again for a caller with an id that has missed its instant.</summary>
-    private async ValueTask<Decision> AskLateAsync(ThrottleRequest request, bool waitUntilDue, CancellationToken cancellationToken)
+    private async ValueTask<Decision> AskLateAsync(
+        ThrottleRequest request, long missedAt, bool waitUntilDue, CancellationToken cancellationToken)
     {
         var again = await DecideAsync(request, waitUntilDue, cancellationToken).ConfigureAwait(false);
         Decision? answer = null;
         try
         {
-            answer = await _turns.CheckRepeatAsync(request, again, cancellationToken).ConfigureAwait(false);
+            answer = await _turns.CheckRepeatAsync(request, again, missedAt, cancellationToken).ConfigureAwait(false);
             return answer;
         }
         finally

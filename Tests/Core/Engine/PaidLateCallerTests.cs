@@ -93,6 +93,19 @@ public sealed class PaidLateCallerTests : IDisposable
     }
 
     [Fact]
+    public async Task Acquire_AnotherCallHasItsIdOnlyUnderTheRate_WaitsForANewTurnAndPaysOnce()
+    {
+        var stalled = await BeginWaitAsync([Rate, Credits]);
+        await _throttle.ReserveAsync(Request);
+        await _throttle.ReturnAsync(Request with { Rule = Credits.Id, MaxWait = TimeSpan.Zero });
+
+        await StallAsync(3 * Second);
+
+        await AssertGoesAfterAsync(stalled, Second);
+        Assert.Equal(97, await RemainingAsync(Credits));
+    }
+
+    [Fact]
     public async Task Acquire_CancelledAfterTheOtherCallWithItsId_PaysNothing()
     {
         var stalled = await BeginWaitAsync([Rate, Credits]);
