@@ -3,7 +3,10 @@ namespace Throttle.Core;
 /// <summary>The parts of a <see cref="ThrottleRequest"/> that only Throttle's own callers set. A custom throttle ignores them.</summary>
 /// <param name="Others">Further rules and keys that the request needs, all or none. A bucket is asked once, by its first part.</param>
 /// <param name="IsTrial">Whether the caller would ask again with a wait. A refusal that ends by itself is then not counted.</param>
-internal sealed record RequestExtras(RequestPart[] Others, bool IsTrial = false)
+/// <param name="SkipsOverflow">Whether no rule may pay in place of another one; see <see cref="Engine.NewTurns"/>.</param>
+internal sealed record RequestExtras(RequestPart[] Others, bool IsTrial = false, bool SkipsOverflow = false)
 {
     public static RequestExtras Trial { get; } = new([], IsTrial: true);
+
+    public static RequestExtras WithoutOverflow { get; } = new([], SkipsOverflow: true);
 }

@@ -47,6 +47,9 @@ public readonly record struct ThrottleRequest(Attributes Attributes, long Cost =
     /// <inheritdoc cref="RequestExtras.IsTrial"/>
     internal bool IsTrial => Extras is { IsTrial: true };
 
+    /// <inheritdoc cref="RequestExtras.SkipsOverflow"/>
+    internal bool SkipsOverflow => Extras is { SkipsOverflow: true };
+
     /// <summary>Returns a request for the buckets of several, all or none. The first one gives the wait and the id.</summary>
     internal static ThrottleRequest AllOf(ThrottleRequest[] parts) => parts is [var only]
         ? only
@@ -56,7 +59,7 @@ public readonly record struct ThrottleRequest(Attributes Attributes, long Cost =
     internal ThrottleRequest WithRules(IEnumerable<string> rules)
     {
         RequestPart[] others = [.. rules.Select(rule => new RequestPart(rule))];
-        return others.Length == 0 ? this : this with { Extras = new(others, IsTrial) };
+        return others.Length == 0 ? this : this with { Extras = new(others, IsTrial, SkipsOverflow) };
     }
 
     /// <summary>Returns this request without its <see cref="Others"/>, and then each of them.</summary>

@@ -86,8 +86,8 @@ internal sealed class RemoteWaits(IThrottle throttle, AskConnection connection, 
     /// <returns>False if the caller could pay a quota or credits twice by asking again.</returns>
     private async Task<bool> TryReturnAsync(Decision decision, KeptAnswer kept)
     {
-        // The lost server still holds the request, so only a cancellation ends it.
-        if (kept.IsResent && decision.IsRepeated && !NewTurns.AreEnoughFor(decision))
+        // The lost server still has the hold, so only a cancellation ends it. Its ttl would run during the wait for a new turn.
+        if (kept.IsResent && decision is { IsRepeated: true, Request.IsHold: true })
         {
             return await _holds.TryCancelAsync(decision, keepsItsId: true).ConfigureAwait(false);
         }

@@ -19,6 +19,7 @@ internal static class RequestMessages
             IgnoredSpelling = (uint)request.Attributes.Ignores,
             WithGrants = true,
             Trial = request.IsTrial,
+            WithoutOverflow = request.SkipsOverflow,
         };
         message.MoreRules.Add(request.Others.Select(part => part.Rule).OfType<string>());
         AddTo(message.Attributes, request.Attributes);

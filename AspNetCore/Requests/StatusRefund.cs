@@ -61,7 +61,7 @@ internal sealed partial class StatusRefund(
         var sources = decision.Rules.Where(other => other.PaidBy == payer.Rule.Id).ToList();
         return sources.Exists(IsUncounted) && sources.Where(HasOwnSay).All(IsUncounted);
 
-        // A rule in the middle of a chain follows the first one. A server of 0.4.0 does not tell the overflow of a rule.
+        // A rule in the middle of a chain follows the first one. The rules of a remote throttle do not tell their place in a chain.
         bool HasOwnSay(RuleDecision source) => source.Rule.Overflow is null
             ? counted.ContainsKey(source.Rule.Id)
             : !sources.Exists(other => other.Rule.Overflow == source.Rule.Id);

@@ -10,10 +10,6 @@ internal sealed class NewTurns(IThrottle throttle, MonotonicClock clock)
     // A refusal would cost the caller its payment, so its own wait does not apply. No server accepts a longer one.
     private const long LongestWaitTicks = TimeSpan.TicksPerHour;
 
-    /// <summary>Whether a new turn replaces a missed instant. The ttl of a hold would run on, and overflows are not asked.</summary>
-    public static bool AreEnoughFor(Decision granted) =>
-        granted.Request is not { IsHold: true } && granted.Rules.All(answer => answer.Rule.Overflow is null);
-
     /// <summary>Checks the second answer to a late caller. If another call has the id, it repeats the missed instant.</summary>
     /// <param name="asked">The request.</param>
     /// <param name="again">The second answer.</param>
@@ -46,13 +42,13 @@ internal sealed class NewTurns(IThrottle throttle, MonotonicClock clock)
     public async Task<Decision?> WaitAsync(
         ThrottleRequest asked, IEnumerable<Rule> timed, long lateTicks, CancellationToken cancellationToken)
     {
-        List<string> rates = [.. timed.Where(rule => IsFreeToRepeat(rule, lateTicks)).Select(rule => rule.Id).Distinct()];
+        List<string> rates = [.. timed.Where(rule => !StillCounts(rule, lateTicks)).Select(rule => rule.Id).Distinct()];
         var deadline = Ticks.Add(clock.Now, LongestWaitTicks);
         while (rates.Count > 0)
         {
             try
             {
-                var turn = asked with { Rule = rates[0], Id = null, Extras = null };
+                var turn = asked with { Rule = rates[0], Id = null, Extras = RequestExtras.WithoutOverflow };
                 return await AskUntilAsync(turn.WithRules(rates.Skip(1)), deadline, cancellationToken).ConfigureAwait(false);
             }
             catch (UnknownRuleException removed) when (rates.Contains(removed.RuleId))
@@ -64,12 +60,8 @@ internal sealed class NewTurns(IThrottle throttle, MonotonicClock clock)
         return null;
     }
 
-    /// <summary>A quota must not count the caller twice, and an overflow would charge its target.</summary>
-    private static bool IsFreeToRepeat(Rule rule, long lateTicks)
-    {
-        var stillCounts = KeyLimit.IsQuota(rule.Limit) && lateTicks < rule.Limit.RefillTicks;
-        return !stillCounts && rule.Overflow is null;
-    }
+    /// <summary>A quota must not count the caller twice.</summary>
+    private static bool StillCounts(Rule rule, long lateTicks) => KeyLimit.IsQuota(rule.Limit) && lateTicks < rule.Limit.RefillTicks;
 
     private async Task<Decision?> AskUntilAsync(ThrottleRequest turn, long deadline, CancellationToken cancellationToken)
     {

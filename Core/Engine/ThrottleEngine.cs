@@ -198,7 +198,7 @@ public sealed partial class ThrottleEngine : IThrottle
         {
             all = WithChains(all, request, await _formerPayers.FindAsync(request, all, cancellationToken).ConfigureAwait(false));
         }
-        else if (OverflowChains.AreNeeded(calls))
+        else if (OverflowChains.AreNeeded(calls) && !request.SkipsOverflow)
         {
             all = WithChains(all, request, formerPayers: null);
         }

@@ -43,7 +43,7 @@ internal sealed class RemoteRequests(IRules rules)
             Rule = request.HasRule ? request.Rule : null,
             Key = request.HasKey ? request.Key : null,
             Id = request.HasId || request.Hold ? IdOf(context, request) : null,
-            Extras = request.Trial ? RequestExtras.Trial : null,
+            Extras = request.Trial || request.WithoutOverflow ? new([], request.Trial, request.WithoutOverflow) : null,
         };
         if (asked.Key is { } key)
         {

@@ -8,13 +8,12 @@ using Throttle.Core.Rules;
 namespace Throttle.Remote.Messages;
 
 /// <summary>
-/// The part of a rule that a caller learns with an answer: key, cost, mode, limit, overflow and on-error. The conditions of the rule, and
-/// the limits of other callers, stay with the server.
+/// The part of a rule that a caller learns with an answer: key, cost, mode, limit and on-error. The conditions of the rule, and the limits of other
+/// callers, stay with the server.
 /// </summary>
 internal static class RuleTerms
 {
     private const int MaxKnown = 10_000;
-    private const int OverflowPart = 5;
 
     private static readonly ConditionalWeakTable<Rule, string> Written = new();
     private static readonly ConcurrentDictionary<(string Id, string Terms), Rule> Known = new();
@@ -34,11 +33,10 @@ internal static class RuleTerms
             Limit = rule.Limit is FairShareSpec shares ? shares with { Weights = [] } : rule.Limit,
         };
 
-        // Clients of release 0.1.0 read the first three parts. The whole rule follows if it has newer fields, and then its overflow.
+        // Clients of release 0.1.0 read the first three parts. The whole rule follows if it has newer fields.
         var plain = RuleFields.PackWithoutExtensions(shown);
-        var whole = plain.FirstExtension is null && rule.Overflow is null ? [] : PartsOf(RuleFields.Pack(shown));
-        JsonNode[] overflow = rule.Overflow is null ? [] : [rule.Overflow];
-        return new JsonArray([.. PartsOf((plain.Numbers, plain.Texts)), rule.Override?.Key, .. whole, .. overflow]).ToJsonString();
+        var whole = plain.FirstExtension is null ? [] : PartsOf(RuleFields.Pack(shown));
+        return new JsonArray([.. PartsOf((plain.Numbers, plain.Texts)), rule.Override?.Key, .. whole]).ToJsonString();
     });
 
     /// <summary>Returns a rule with its conditions and plans, for a caller that may read rules.</summary>
@@ -78,11 +76,6 @@ internal static class RuleTerms
                 id,
                 [.. parts[first]!.AsArray().Select(number => (long)number!)],
                 [.. parts[first + 1]!.AsArray().Select(text => (string?)text)]);
-            if (parts.Count > OverflowPart)
-            {
-                rule = rule with { Overflow = (string?)parts[OverflowPart] };
-            }
-
             return (string?)parts[2] is { } key ? rule with { Override = new(id, key, rule.Limit, EditNote.Program) } : rule;
         }
         catch (Exception e) when (e is not FormatException)

@@ -1,5 +1,6 @@
 using Throttle.Core;
 using Throttle.Core.Buckets;
+using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Limiters;
 using Throttle.Core.Local;
 using Throttle.Core.Rules;
@@ -173,20 +174,18 @@ public sealed class PaidLateCallerTests : IDisposable
     }
 
     [Fact]
-    public async Task Acquire_RateWithAnOverflow_DoesNotPayItsTarget()
+    public async Task Acquire_RateWithAnOverflow_WaitsForANewTurnAndDoesNotPayItsTarget()
     {
-        var free = LimitBy.SlidingLog("free", 1, "1s") with { Overflow = Credits.Id };
-        var stalled = await BeginWaitAsync([Rate, free, Credits, Daily]);
+        var target = LimitBy.Credits("target", 9, 0) with { OnlyByName = true };
+        var stalled = await BeginWaitAsync([Rate with { Overflow = target.Id }, target, Daily]);
         await StallAsync(Stall);
-        await _throttle.ReserveAsync(Other with { Rule = Rate.Id, MaxWait = Second });
-        var credits = await RemainingAsync(Credits);
+        await _throttle.RunAsync(target.Id, "", new CreditOp(1, "top-up"));
 
         await WakeAsync(stalled);
-        _time.Pass(2 * Second);
-        var takesTheFreeOne = await _throttle.AcquireAsync(Other with { Rule = free.Id });
+        _time.Pass(Second);
         await _time.FireUntilAsync(stalled, "the caller goes");
 
-        Assert.Equal((true, null, credits), ((await stalled).IsAllowed, takesTheFreeOne.PaidBy, await RemainingAsync(Credits)));
+        Assert.Equal((true, 0, 1), ((await stalled).IsAllowed, await RemainingAsync(Rate), await RemainingAsync(target)));
     }
 
     [Fact]

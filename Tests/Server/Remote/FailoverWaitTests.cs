@@ -1,4 +1,5 @@
 using Throttle.Core;
+using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Limiters;
 using Throttle.Core.Local;
 using Throttle.Core.Rules;
@@ -68,16 +69,20 @@ public sealed class FailoverWaitTests : IAsyncLifetime
         Assert.Equal(9, await CreditsAsync());
     }
 
-    [Fact]
-    public async Task Acquire_ResentAfterItsInstantUnderARateWhoseOverflowIsEmpty_WaitsForANewInstant()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Acquire_ResentAfterItsInstantUnderARateWithAnOverflow_WaitsForANewTurnAndDoesNotPayItsTarget(bool hasOtherRate)
     {
-        var empty = LimitBy.Credits("empty", 9, 0) with { OnlyByName = true };
-        var waiting = await BeginWaitAsync(Request, Rate with { Overflow = empty.Id }, empty, Credits);
+        var target = LimitBy.Credits("target", 9, 0) with { OnlyByName = true };
+        Rule[] others = hasOtherRate ? [LimitBy.TokenBucket("wide", 100, "100/s")] : [];
+        var waiting = await BeginWaitAsync(Request, [.. others, Rate with { Overflow = target.Id }, target, Credits]);
+        await _local.RunAsync(target.Id, "", new CreditOp(1, "top-up"));
 
         await FailOverLateAsync();
 
-        Assert.True((await GoAfterASecondAsync(waiting, asks: 3)).IsAllowed);
-        Assert.Equal(8, await CreditsAsync());
+        Assert.True((await GoAfterASecondAsync(waiting, asks: 4)).IsAllowed);
+        Assert.Equal((8, 1), (await CreditsAsync(), (await _local.InspectAsync(target.Id, ""))!.Value.Limiter.Remaining));
     }
 
     [Fact]

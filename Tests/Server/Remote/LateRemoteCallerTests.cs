@@ -176,19 +176,6 @@ public sealed class LateRemoteCallerTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task Acquire_NewTurnBesideARateWithAnOverflow_DoesNotPayItsTarget()
-    {
-        var free = LimitBy.SlidingLog("free", 2, "1m") with { Overflow = Credits.Id };
-        await StartAsync(OneASecond("log"), free, Credits with { OnlyByName = true }, LimitBy.FixedWindow("daily", 9, "1d"));
-        _watched.TakesPermitsBack = false;
-        await _local.AcquireAsync(new ThrottleRequest([]) { Rule = free.Id });
-
-        var decision = await GoAfterASecondAsync(await StallInAcquireAsync(id: null));
-
-        Assert.Equal((true, null, 9), (decision.IsAllowed, decision.PaidBy, await RemainingAsync(Credits)));
-    }
-
-    [Fact]
     public async Task Acquire_BlockedDuringTheWaitForANewTurn_IsRefusedAndEndsItsLease()
     {
         await StartAsync(OneASecond("bucket"), Credits, Places);
