@@ -86,8 +86,9 @@ internal sealed class RemoteWaits(IThrottle throttle, AskConnection connection, 
     /// <returns>False if the caller could pay a quota or credits twice by asking again.</returns>
     private async Task<bool> TryReturnAsync(Decision decision, KeptAnswer kept)
     {
-        // The lost server still has the hold, so only a cancellation ends it. Its ttl would run during the wait for a new turn.
-        if (kept.IsResent && decision is { IsRepeated: true, Request.IsHold: true })
+        // A hold or a lease could end during the wait for a new turn. Only a cancellation also ends the call of the lost server.
+        var mayExpire = decision.Request is { IsHold: true } || decision.Lease is not null;
+        if (kept.IsResent && decision.IsRepeated && mayExpire)
         {
             return await _holds.TryCancelAsync(decision, keepsItsId: true).ConfigureAwait(false);
         }

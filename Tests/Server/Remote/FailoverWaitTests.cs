@@ -86,6 +86,20 @@ public sealed class FailoverWaitTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Acquire_ResentAfterItsInstantWithALease_HoldsNoPlaceWhileItWaits()
+    {
+        var places = LimitBy.Concurrency("places", 1, "1h");
+        var waiting = await BeginWaitAsync(Request, Rate, places, Credits);
+
+        await FailOverLateAsync();
+
+        await Eventually.IsTrueAsync(() => _watched is { Asked: >= 3, Latest.IsCompleted: false }, "the client waits again");
+        Assert.Equal(1, (await _local.InspectAsync(places.Id, ""))!.Value.Limiter.Remaining);
+        var decision = await GoAfterASecondAsync(waiting, asks: 3);
+        Assert.Equal((_time.GetUtcNow().AddHours(1), 8), (decision.ExpiresAt, await CreditsAsync()));
+    }
+
+    [Fact]
     public async Task Acquire_ResentBeforeItsInstant_KeepsIt()
     {
         var start = _time.GetUtcNow();
