@@ -37,11 +37,7 @@ internal sealed class RemoteWaits(IThrottle throttle, AskConnection connection, 
                 lateTicks = _stalls.End(begunAt);
             }
 
-            // A resent request gets the instant that the lost server had granted.
-            if (kept.IsResent && decision.IsRepeated)
-            {
-                lateTicks = Math.Max(lateTicks, clock.Now - decision.At.UtcTicks);
-            }
+            lateTicks = Math.Max(lateTicks, TicksLostByFailover(decision, kept));
 
             // The id of a repeat that has not waited may be near its end.
             var isReplay = decision.IsRepeated && decision.At.UtcTicks <= begunAt;
@@ -62,6 +58,10 @@ internal sealed class RemoteWaits(IThrottle throttle, AskConnection connection, 
             request = request with { MaxWait = Ticks.ToTimeSpan(Math.Max(0, deadline - clock.Now)) };
         }
     }
+
+    /// <summary>A resent request gets the instant that the lost server had granted.</summary>
+    private long TicksLostByFailover(Decision decision, KeptAnswer kept) =>
+        kept.IsResent && decision.IsRepeated ? clock.Now - decision.At.UtcTicks : 0;
 
     /// <returns>The paid decision, or a refusal.</returns>
     private async Task<Decision> TakeNewTurnAsync(
