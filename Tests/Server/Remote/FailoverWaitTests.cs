@@ -1,6 +1,5 @@
 using Throttle.Core;
 using Throttle.Core.Buckets.Ops;
-using Throttle.Core.Limiters;
 using Throttle.Core.Local;
 using Throttle.Core.Rules;
 using Throttle.Core.Time;
