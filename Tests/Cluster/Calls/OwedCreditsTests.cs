@@ -22,6 +22,7 @@ public sealed class OwedCreditsTests : IAsyncLifetime
     private readonly LoggedWarnings _log = new();
     private readonly TaskCompletionSource<int> _ownerThatGranted = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _mayAnswer = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _smallHasRefused = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ConcurrentQueue<ReturnOp> _returns = new();
     private ThrottleCluster _cluster = null!;
     private volatile bool _isSilent;
@@ -360,6 +361,13 @@ public sealed class OwedCreditsTests : IAsyncLifetime
     {
         var asking = Services.GetRequiredService<IThrottle>().AcquireAsync(request, cancellationToken).AsTask();
         await _ownerThatGranted.Task.WaitAsync(Patience.OfTest, CancellationToken.None);
+
+        // Both balances are asked at once. A fault that came before the refusal would let the request fail open.
+        if (request == Refused)
+        {
+            await _smallHasRefused.Task.WaitAsync(Patience.OfTest, CancellationToken.None);
+        }
+
         Assert.Equal(70, await ReadBalanceAsync());
         return asking;
     }
@@ -430,6 +438,10 @@ public sealed class OwedCreditsTests : IAsyncLifetime
         {
             _ownerThatGranted.TrySetResult(reply.Owner);
             await _mayAnswer.Task;
+        }
+        else if (call.Result is BucketReply && $"{call.TargetId.Key}".Contains("small", StringComparison.Ordinal))
+        {
+            _smallHasRefused.TrySetResult();
         }
     }
 }
