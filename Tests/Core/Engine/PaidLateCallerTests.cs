@@ -20,16 +20,7 @@ public sealed class PaidLateCallerTests : IDisposable
     // Under two rates, a caller has a timer of its own, which tells when it waits.
     private static readonly Rule Wide = LimitBy.TokenBucket("wide", 100, "100/s");
 
-    private static readonly Dictionary<string, Rule> OneASecond = new()
-    {
-        ["token-bucket"] = LimitBy.TokenBucket("rate", 1, "1/s"),
-        ["gcra"] = LimitBy.Gcra("rate", "1/s", 1),
-        ["leaky-bucket"] = LimitBy.LeakyBucket("rate", 1, "1/s"),
-        ["fixed-window"] = LimitBy.FixedWindow("rate", 1, "1s"),
-        ["sliding-log"] = LimitBy.SlidingLog("rate", 1, "1s"),
-        ["queue"] = LimitBy.Queue("rate", 10, "1/s"),
-    };
-
+    private static readonly Dictionary<string, Rule> OneASecond = StalledCallerTests.OneASecond;
     private static readonly Rule Rate = OneASecond["sliding-log"];
 
     private readonly StallingTime _time = new();

@@ -15,7 +15,7 @@ public sealed class StalledCallerTests
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
     private static readonly ThrottleRequest Patient = new([], 1, TimeSpan.FromMinutes(30));
 
-    private static readonly Dictionary<string, Rule> OneASecond = new()
+    internal static readonly Dictionary<string, Rule> OneASecond = new()
     {
         ["token-bucket"] = LimitBy.TokenBucket("rate", 1, "1/s"),
         ["gcra"] = LimitBy.Gcra("rate", "1/s", 1),
