@@ -86,7 +86,7 @@ internal sealed class RemoteWaits(IThrottle throttle, AskConnection connection, 
     /// <returns>False if the caller could pay a quota or credits twice by asking again.</returns>
     private async Task<bool> TryReturnAsync(Decision decision, KeptAnswer kept)
     {
-        // A hold or a lease could end during the wait for a new turn. Only a cancellation also ends the call of the lost server.
+        // A hold or a lease could end during a new turn's wait. The lost server's call still has it, so cancel the whole request.
         var mayExpire = decision.Request is { IsHold: true } || decision.Lease is not null;
         if (kept.IsResent && decision.IsRepeated && mayExpire)
         {

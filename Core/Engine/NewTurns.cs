@@ -7,10 +7,10 @@ namespace Throttle.Core.Engine;
 /// <summary>Serves a late caller that cannot get its payment back. It would pay twice if it asked all its rules again.</summary>
 internal sealed class NewTurns(IThrottle throttle, MonotonicClock clock)
 {
-    // A refusal would cost the caller its payment, so its own wait does not apply. No server accepts a longer one.
+    // A refusal would cost the caller its payment, so its MaxWait does not apply. An hour is the most that a server accepts.
     private const long LongestWaitTicks = TimeSpan.TicksPerHour;
 
-    /// <summary>Checks the second answer to a late caller. If another call has the id, it repeats the missed instant.</summary>
+    /// <summary>Checks the second answer to a late caller. If another call has the id, that answer has the missed instant again.</summary>
     /// <param name="asked">The request.</param>
     /// <param name="again">The second answer.</param>
     /// <param name="missedAt">The instant of the first answer, on the clocks of the buckets.</param>

@@ -7,7 +7,7 @@ internal sealed class OverdueHolds(IThrottle throttle, TimeProvider time)
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
 
-    /// <summary>Cancels the hold, unless the call is a repeat. That would also refund its first call.</summary>
+    /// <summary>Cancels the hold of a first call. Cancelling the hold of a repeat would also refund its first call.</summary>
     /// <inheritdoc cref="TryCancelAsync"/>
     public ValueTask<bool> TryReturnAsync(Decision decision, bool keepsItsId) =>
         decision.IsRepeated ? new(false) : TryCancelAsync(decision, keepsItsId);
