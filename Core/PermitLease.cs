@@ -50,6 +50,9 @@ public sealed class PermitLease : IAsyncDisposable
         }
     }
 
+    /// <summary>Stops the renewals and leaves the lease to the caller of the decision. Disposing then does nothing.</summary>
+    internal void HandOver() => Interlocked.Exchange(ref _timer, null)?.Dispose();
+
     private async Task EndAsync() => await _throttle.EndLeaseAsync(_lease!, CancellationToken.None).ConfigureAwait(false);
 
     private async Task<long?> RenewAsync()

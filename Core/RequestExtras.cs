@@ -4,8 +4,11 @@ namespace Throttle.Core;
 /// <param name="Others">Further rules and keys that the request needs, all or none. A bucket is asked once, by its first part.</param>
 /// <param name="IsTrial">Whether the caller would ask again with a wait. A refusal that ends by itself is then not counted.</param>
 /// <param name="SkipsOverflow">Whether no rule may pay in place of another one; see <see cref="Engine.NewTurns"/>.</param>
-internal sealed record RequestExtras(RequestPart[] Others, bool IsTrial = false, bool SkipsOverflow = false)
+/// <param name="MissedAt">The instant that an earlier call of the id has missed, in ticks; 0 for none. A repeat does not go on it.</param>
+internal sealed record RequestExtras(RequestPart[] Others, bool IsTrial = false, bool SkipsOverflow = false, long MissedAt = 0)
 {
+    public static RequestExtras None { get; } = new([]);
+
     public static RequestExtras Trial { get; } = new([], IsTrial: true);
 
     public static RequestExtras WithoutOverflow { get; } = new([], SkipsOverflow: true);

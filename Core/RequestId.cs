@@ -45,6 +45,9 @@ public sealed record RequestId(string Text)
     /// </summary>
     public bool IsHold { get; init; }
 
+    /// <summary>Whether the request counts as a hold, because it says so or has a setting that only a hold needs.</summary>
+    internal bool MayBeSettled => IsHold || OnExpiry == OnExpiry.Return || Lifetime != DefaultLifetime;
+
     /// <summary>
     /// For a refund: the <see cref="Decision.PaidBy"/> of the request, or the id of its <see cref="Decision.Rule"/> if nothing overflowed.
     /// The refund then counts once, also after the request has ended. A bucket that still knows the request overrules this name.

@@ -15,6 +15,7 @@ public readonly record struct ThrottleRequest(Attributes Attributes, long Cost =
     public long Cost { get => _flippedCost ^ 1; init => _flippedCost = value ^ 1; }
 
     /// <summary>The longest acceptable wait, zero or more. Zero means now or never.</summary>
+    /// <remarks>After a stall or a failover, a caller that a refusal would cost its quota or credits can wait for up to an hour.</remarks>
     public TimeSpan MaxWait { get; init; } = MaxWait;
 
     /// <summary>
@@ -50,6 +51,9 @@ public readonly record struct ThrottleRequest(Attributes Attributes, long Cost =
     /// <inheritdoc cref="RequestExtras.SkipsOverflow"/>
     internal bool SkipsOverflow => Extras is { SkipsOverflow: true };
 
+    /// <inheritdoc cref="RequestExtras.MissedAt"/>
+    internal long MissedAt => Extras?.MissedAt ?? 0;
+
     /// <summary>Returns a request for the buckets of several, all or none. The first one gives the wait and the id.</summary>
     internal static ThrottleRequest AllOf(ThrottleRequest[] parts) => parts is [var only]
         ? only
@@ -59,8 +63,12 @@ public readonly record struct ThrottleRequest(Attributes Attributes, long Cost =
     internal ThrottleRequest WithRules(IEnumerable<string> rules)
     {
         RequestPart[] others = [.. rules.Select(rule => new RequestPart(rule))];
-        return others.Length == 0 ? this : this with { Extras = new(others, IsTrial, SkipsOverflow) };
+        return others.Length == 0 ? this : this with { Extras = (Extras ?? RequestExtras.None) with { Others = others } };
     }
+
+    /// <summary>Returns the request of a late caller that asks again. Without an id, it cannot get the same instant anyway.</summary>
+    internal ThrottleRequest AfterMissing(long instant) =>
+        Id is null ? this : this with { Extras = (Extras ?? RequestExtras.None) with { MissedAt = instant } };
 
     /// <summary>Returns this request without its <see cref="Others"/>, and then each of them.</summary>
     internal ThrottleRequest[] Split()

@@ -21,97 +21,95 @@ internal sealed class RemoteWaits(IThrottle throttle, AskConnection connection, 
         ThrottleRequest request, Func<ThrottleRequest, KeptAnswer, ValueTask<Decision>> ask, CancellationToken cancellationToken)
     {
         var deadline = Ticks.Add(clock.Now, request.MaxWait.Ticks);
-        long? missedAt = null;
         while (true)
         {
             using var kept = new KeptAnswer(connection);
-            var begunAt = _stalls.Begin();
-            Decision decision;
-            long lateTicks;
-            try
+            var (decision, lateTicks) = await AskAsync(request, ask, kept).ConfigureAwait(false);
+            if (request.MaxWait == TimeSpan.Zero || !_late.IsLate(decision, lateTicks))
             {
-                decision = await ask(request, kept).ConfigureAwait(false);
-            }
-            finally
-            {
-                lateTicks = _stalls.End(begunAt);
+                return decision;
             }
 
-            lateTicks = Math.Max(lateTicks, TicksLostByFailover(decision, kept));
-
-            // The id of a repeat that has not waited may be near its end.
-            var isReplay = decision.IsRepeated && decision.At.UtcTicks <= begunAt;
-            var isLate = request.MaxWait > TimeSpan.Zero && !isReplay && _late.IsLate(decision, lateTicks);
-            if (!isLate)
+            var hasPaid = decision.Rules.Any(LateDecisions.IsLasting);
+            var isReturned = await TryReturnAsync(request, decision, lateTicks, kept).ConfigureAwait(false);
+            if (!isReturned && !LateDecisions.CanRepeat(request, lateTicks))
             {
-                return missedAt is { } instant
-                    ? await _turns.CheckRepeatAsync(request, decision, instant, cancellationToken).ConfigureAwait(false)
-                    : decision;
+                if (hasPaid)
+                {
+                    return await TakeNewTurnAsync(request, decision, lateTicks, cancellationToken).ConfigureAwait(false);
+                }
+
+                // Its limits are soon whole again, so their permits may lapse.
+                await EndLeaseAsync(decision).ConfigureAwait(false);
             }
 
-            if (!await TryReturnAsync(decision, kept).ConfigureAwait(false))
-            {
-                return await TakeNewTurnAsync(request, decision, lateTicks, cancellationToken).ConfigureAwait(false);
-            }
-
-            missedAt = decision.Rules.Where(Lateness.IsTimed).Max(answer => answer.Limiter.Grant.ValidAt);
-            request = request with { MaxWait = Ticks.ToTimeSpan(Math.Max(0, deadline - clock.Now)) };
+            // The call in the lost server keeps the payment of a resent request.
+            var staysCharged = hasPaid && (!isReturned || (kept.IsResent && decision.IsRepeated));
+            deadline = staysCharged ? Ticks.Add(clock.Now, NewTurns.LongestWaitTicks) : deadline;
+            var left = Ticks.ToTimeSpan(Math.Max(0, deadline - clock.Now));
+            request = request.AfterMissing(LateDecisions.InstantOf(decision)) with { MaxWait = left };
         }
     }
 
-    /// <summary>A resent request gets the instant that the lost server had granted.</summary>
-    private long TicksLostByFailover(Decision decision, KeptAnswer kept) =>
-        kept.IsResent && decision.IsRepeated ? clock.Now - decision.At.UtcTicks : 0;
-
-    /// <returns>The paid decision, or a refusal.</returns>
-    private async Task<Decision> TakeNewTurnAsync(
-        ThrottleRequest request, Decision paid, long lateTicks, CancellationToken cancellationToken)
+    /// <returns>The decision, and the time by which a stall or a failover has made its caller miss the instant.</returns>
+    private async ValueTask<(Decision Decision, long LateTicks)> AskAsync(
+        ThrottleRequest request, Func<ThrottleRequest, KeptAnswer, ValueTask<Decision>> ask, KeptAnswer kept)
     {
-        var mayGo = false;
+        var begunAt = _stalls.Begin();
+        Decision decision;
+        long stalledTicks;
         try
         {
-            var refusal = await _turns.WaitAsync(request, paid, lateTicks, cancellationToken).ConfigureAwait(false);
-            mayGo = refusal is null;
-            return refusal ?? paid;
+            decision = await ask(request, kept).ConfigureAwait(false);
         }
         finally
         {
-            if (!mayGo)
-            {
-                await EndLeaseAsync(paid).ConfigureAwait(false);
-            }
+            stalledTicks = _stalls.End(begunAt);
         }
+
+        // After a new turn, a repeat still shows the instant that its caller has missed.
+        var instant = decision.IsRepeated ? LateDecisions.InstantOf(decision) : 0;
+        if (instant <= request.MissedAt)
+        {
+            return (decision, stalledTicks);
+        }
+
+        // The id of a repeat that has not waited may be near its end.
+        if (instant <= begunAt)
+        {
+            return (decision, 0);
+        }
+
+        // A resent request gets the instant that the lost server had granted.
+        return (decision, kept.IsResent ? Math.Max(stalledTicks, clock.Now - instant) : stalledTicks);
     }
 
-    /// <returns>False if the caller could pay a quota or credits twice by asking again.</returns>
-    private async Task<bool> TryReturnAsync(Decision decision, KeptAnswer kept)
+    private async Task<bool> TryReturnAsync(ThrottleRequest request, Decision decision, long lateTicks, KeptAnswer kept)
     {
-        // A hold or a lease could end during a new turn's wait. The lost server's call still has it, so cancel the whole request.
-        var mayExpire = decision.Request is { IsHold: true } || decision.Lease is not null;
-        if (kept.IsResent && decision.IsRepeated && mayExpire)
-        {
-            return await _holds.TryCancelAsync(decision, keepsItsId: true).ConfigureAwait(false);
-        }
-
         if (await kept.TryReturnOverdueAsync().ConfigureAwait(false))
         {
             return true;
         }
 
         // The server is lost or of version 0.4.0, or a payer has forgotten the id. Any server can cancel a hold.
-        if (decision.Hold is not null)
+        return request.Id is not null && await _holds.TryReturnAsync(request, decision, lateTicks).ConfigureAwait(false);
+    }
+
+    /// <returns>The paid decision, or a refusal.</returns>
+    private async Task<Decision> TakeNewTurnAsync(
+        ThrottleRequest request, Decision paid, long lateTicks, CancellationToken cancellationToken)
+    {
+        await using var lease = new PermitLease(throttle, paid, clock.Time);
+        var rates = NewTurns.RatesOf(paid, lateTicks);
+        var deadline = Ticks.Add(clock.Now, NewTurns.LongestWaitTicks);
+        var turn = await _turns.WaitAsync(request, rates, deadline, cancellationToken).ConfigureAwait(false);
+        if (turn is { IsAllowed: false })
         {
-            return await _holds.TryReturnAsync(decision, keepsItsId: true).ConfigureAwait(false);
+            return turn;
         }
 
-        if (decision.Rules.Any(LateDecisions.IsLasting))
-        {
-            return false;
-        }
-
-        // The other limits are soon whole again, so their permits may lapse.
-        await EndLeaseAsync(decision).ConfigureAwait(false);
-        return true;
+        lease.HandOver();
+        return paid;
     }
 
     private async Task EndLeaseAsync(Decision decision)

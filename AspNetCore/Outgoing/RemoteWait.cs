@@ -54,14 +54,30 @@ internal sealed class RemoteWait(IThrottle throttle, MonotonicClock clock)
             return true;
         }
 
-        if (!await _holds.TryReturnAsync(decision, keepsItsId: request.Id is not null).ConfigureAwait(false))
+        if (await _holds.TryReturnAsync(request, decision, lateTicks).ConfigureAwait(false))
         {
-            var refusal = await _turns.WaitAsync(request, decision, lateTicks, cancellationToken).ConfigureAwait(false);
-            return refusal is null;
+            permit.MarkReturned();
+            return false;
         }
 
-        permit.MarkReturned();
-        return false;
+        var hasPaid = decision.Rules.Any(LateDecisions.IsLasting);
+        var deadline = hasPaid ? Ticks.Add(clock.Now, NewTurns.LongestWaitTicks) : Ticks.Add(begunAt, request.MaxWait.Ticks);
+        var turn = await TakeNewTurnAsync(request, decision, lateTicks, deadline, cancellationToken).ConfigureAwait(false);
+        return turn is not { IsAllowed: false };
+    }
+
+    /// <summary>Prefers a repeat, because the server then keeps a hold from expiring.</summary>
+    private async Task<Decision?> TakeNewTurnAsync(
+        ThrottleRequest request, Decision late, long lateTicks, long deadline, CancellationToken cancellationToken)
+    {
+        if (!LateDecisions.CanRepeat(request, lateTicks))
+        {
+            return await _turns.WaitAsync(request, NewTurns.RatesOf(late, lateTicks), deadline, cancellationToken).ConfigureAwait(false);
+        }
+
+        var left = Ticks.ToTimeSpan(Math.Max(0, deadline - clock.Now));
+        var repeat = request.AfterMissing(LateDecisions.InstantOf(late)) with { MaxWait = left };
+        return await throttle.AcquireAsync(repeat, cancellationToken).ConfigureAwait(false);
     }
 
     private Task ForAsync(TimeSpan delay, CancellationToken cancellationToken) =>

@@ -53,7 +53,7 @@ public sealed record RequestNote(Guid Id, long Content, long Units, long LifeTic
         {
             Call = NextCall(),
             Secret = id.HasDerivedHold ? default : RequestHashes.NextSecret(),
-            IsHold = id.IsHold || id.OnExpiry == OnExpiry.Return || id.Lifetime != RequestId.DefaultLifetime,
+            IsHold = id.MayBeSettled,
         };
     }
 

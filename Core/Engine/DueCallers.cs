@@ -6,7 +6,7 @@ using Throttle.Core.Time;
 namespace Throttle.Core.Engine;
 
 /// <summary>The last check before a caller that may wait goes: a pause or a block may have begun, or it may be late.</summary>
-internal sealed class DueCallers(MonotonicClock clock, AllOrNone allOrNone, Pauses pauses, Blocks blocks, NewTurns turns)
+internal sealed class DueCallers(MonotonicClock clock, AllOrNone allOrNone, Pauses pauses, Blocks blocks, PaidCallers paid)
 {
     // A caller that was answered sooner has not waited. A pause since then is like one that begins while its call is on the way.
     private const long LeastWaitTicks = 10 * TimeSpan.TicksPerMillisecond;
@@ -25,6 +25,12 @@ internal sealed class DueCallers(MonotonicClock clock, AllOrNone allOrNone, Paus
             return ReturnRefusedAsync(request);
         }
 
+        if (asked.MissedAt != 0 && HasInstantAgain(request, asked.MissedAt))
+        {
+            var deadline = Ticks.Add(request.AskedAt, request.MaxWaitTicks);
+            return paid.MustAskAgainAsync(asked, request, asked.MissedAt, deadline, cancellationToken);
+        }
+
         var mayBePaused = pauses.MayExist && waited >= LeastWaitTicks;
         var mayBeLate = waited > _lateness.LeastTicks;
         var needsCheck = request.WaitUntilDue ? mayBePaused || mayBeLate : mayBeLate && IsAnswerSlow(request);
@@ -39,7 +45,15 @@ internal sealed class DueCallers(MonotonicClock clock, AllOrNone allOrNone, Paus
 
     /// <summary>Whether a repeat came after its instant. If it asked again, its id could expire, and it would pay twice.</summary>
     private static bool IsReplay(BucketRequests request) =>
-        request.Once?.Granted is { IsAnyRepeated: true } && DueAtOf(request) == request.AskedAt;
+        request.Once?.Granted is { IsAnyRepeated: true } && request.Answers.All(answer => answer.Value.Grant.ValidAt <= request.AskedAt);
+
+    /// <summary>Whether a late caller has got the instant that it has missed, because another call of its id keeps that.</summary>
+    private static bool HasInstantAgain(BucketRequests request, long missedAt)
+    {
+        var timed = request.Where(place => request.Calls[place].IsTimed && request.PermitsOf(place) > 0);
+        var repeated = timed.FindAll(place => request.Once?.IsRepeated(request.Calls[place]) == true);
+        return repeated.Exists(place => request.Answers[place].Value.Grant.ValidAt <= missedAt);
+    }
 
     private bool IsBlocked(in ThrottleRequest asked, BucketRequests request) =>
         request.Calls.Length > 0 && blocks.Stop(asked, request.Calls);
@@ -91,38 +105,24 @@ internal sealed class DueCallers(MonotonicClock clock, AllOrNone allOrNone, Paus
             return false;
         }
 
+        return await LeaveInstantAsync(asked, request, late, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <returns>Whether the late caller must ask again. If not, it has had a new turn or a refusal.</returns>
+    private async Task<bool> LeaveInstantAsync(
+        ThrottleRequest asked, BucketRequests request, List<int> late, CancellationToken cancellationToken)
+    {
+        var missedAt = late.Max(place => request.Answers[place].Value.Grant.ValidAt);
         var paysOnce = await TryWithdrawExpiredAsync(request).ConfigureAwait(false);
         if (!paysOnce)
         {
-            return !await TryTakeNewTurnAsync(asked, request, cancellationToken).ConfigureAwait(false);
+            var deadline = Ticks.Add(clock.Now, NewTurns.LongestWaitTicks);
+            return await paid.MustAskAgainAsync(asked, request, missedAt, deadline, cancellationToken).ConfigureAwait(false);
         }
 
-        request.Once?.MissedAt = late.Max(place => request.Answers[place].Value.Grant.ValidAt);
+        request.Once?.MissedAt = missedAt;
         await allOrNone.ReturnAllAsync(request, WithdrawCause.Refused, late).ConfigureAwait(false);
         return true;
-    }
-
-    /// <returns>Whether the caller may go now. If not, all permits that the buckets still know have gone back.</returns>
-    private async Task<bool> TryTakeNewTurnAsync(ThrottleRequest asked, BucketRequests request, CancellationToken cancellationToken)
-    {
-        var timed = PaidCallsOf(request).Where(call => call.IsTimed).Select(call => call.Rule);
-        var lateTicks = clock.Now - DueAtOf(request);
-        var mayGo = false;
-        try
-        {
-            var refusal = await turns.WaitAsync(asked, timed, lateTicks, cancellationToken).ConfigureAwait(false);
-            mayGo = refusal is null && !IsBlocked(asked, request);
-        }
-        finally
-        {
-            if (!mayGo)
-            {
-                await ReturnRefusedAsync(request).ConfigureAwait(false);
-            }
-        }
-
-        request.ShortenDelays(0);
-        return mayGo;
     }
 
     /// <summary>Asking again at once could pass the pause, because another call with the same id may still have the permits.</summary>
@@ -182,6 +182,10 @@ internal sealed class DueCallers(MonotonicClock clock, AllOrNone allOrNone, Paus
     private static IEnumerable<BucketCall> PaidCallsOf(BucketRequests request) =>
         request.Calls.Where((_, place) => request.PermitsOf(place) > 0);
 
-    private static long DueAtOf(BucketRequests request) =>
-        Math.Max(request.AskedAt, request.Answers.Max(answer => answer.Value.Grant.ValidAt));
+    /// <summary>A caller takes its leases when it wakes, so their time would hide a stall.</summary>
+    private static long DueAtOf(BucketRequests request)
+    {
+        var booked = request.Answers.Where((_, place) => !request.Calls[place].IsLeased);
+        return booked.Select(answer => answer.Value.Grant.ValidAt).Append(request.AskedAt).Max();
+    }
 }

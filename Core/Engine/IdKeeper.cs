@@ -69,7 +69,11 @@ internal sealed class IdKeeper(IBuckets buckets, MonotonicClock clock, BucketReq
         }
     }
 
-    public void Dispose() => _renewals?.Dispose();
+    public void Dispose()
+    {
+        _renewals?.Dispose();
+        _renewals = null;
+    }
 
     private void Send(IEnumerable<BucketCall> calls, long ticks)
     {

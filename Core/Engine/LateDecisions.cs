@@ -24,6 +24,13 @@ internal sealed class LateDecisions(MonotonicClock clock)
     public static bool IsLasting(RuleDecision answer) =>
         answer is { Rule.Mode: RuleMode.Enforce, Limiter.Grant.Permits: > 0 } && RefundPayers.IsLasting(answer.Rule.Limit);
 
+    /// <summary>Returns the instant that the rates have granted, in ticks; 0 for none. A lease may be younger.</summary>
+    public static long InstantOf(Decision decision) =>
+        decision.Rules.Where(Lateness.IsTimed).Select(answer => answer.Limiter.Grant.ValidAt).DefaultIfEmpty().Max();
+
+    /// <summary>Whether a late caller can ask again as a repeat, which costs nothing. Its id must outlast the way to the buckets.</summary>
+    public static bool CanRepeat(in ThrottleRequest request, long lateTicks) => request.Id is { } id && lateTicks < id.Lifetime.Ticks / 2;
+
     private bool IsLate(RuleDecision answer, long lateTicks) =>
         Lateness.IsTimed(answer)
         && lateTicks > _lateness.ToleranceOf(answer.Rule.Limit)

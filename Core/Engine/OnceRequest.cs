@@ -69,6 +69,10 @@ internal sealed class OnceRequest(IBuckets buckets, RequestNote request, Granted
         return (answer, !ReferenceEquals(Granted, before) && Granted!.IsPassedOn);
     }
 
+    /// <summary>Notes a lease that the caller has taken without its id, so that a settlement ends it.</summary>
+    public ValueTask<Answer<LimiterDecision>> AdoptAsync(BucketCall call, Grant lease) =>
+        AskAsync(call, OpFor(call, 0) with { Request = request.Again(), Given = lease }, CancellationToken.None);
+
     /// <summary>Withdraws the call from a bucket, if that has granted it.</summary>
     /// <returns>The permits that came back.</returns>
     public async Task<Answer<long>> WithdrawAsync(BucketCall call, WithdrawCause cause) =>

@@ -7,16 +7,28 @@ internal sealed class OverdueHolds(IThrottle throttle, TimeProvider time)
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
 
-    /// <summary>Cancels the hold of a first call. Cancelling the hold of a repeat would also refund its first call.</summary>
-    /// <inheritdoc cref="TryCancelAsync"/>
-    public ValueTask<bool> TryReturnAsync(Decision decision, bool keepsItsId) =>
-        decision.IsRepeated ? new(false) : TryCancelAsync(decision, keepsItsId);
+    /// <summary>Cancels the hold of a late call, unless another call of its id could need the payment.</summary>
+    /// <param name="asked">The request as the user has made it. If it has no id, nobody else knows that of the decision.</param>
+    /// <param name="decision">The decision of the call.</param>
+    /// <param name="lateTicks">The time since its instant.</param>
+    /// <returns>False if the call stays charged.</returns>
+    public ValueTask<bool> TryReturnAsync(in ThrottleRequest asked, Decision decision, long lateTicks)
+    {
+        if (asked.Id is not { } id)
+        {
+            return TryCancelAsync(decision, keepsItsId: false);
+        }
+
+        // Only a repeat keeps a hold or a lease from ending during a new turn.
+        var wouldEnd = (id.MayBeSettled || decision.Lease is not null) && !LateDecisions.CanRepeat(asked, lateTicks);
+        return wouldEnd && !decision.IsRepeated ? TryCancelAsync(decision, keepsItsId: true) : new(false);
+    }
 
     /// <summary>Returns quotas and credits first, so that a call which stays charged still has its other permits.</summary>
     /// <param name="decision">The decision of the call.</param>
     /// <param name="keepsItsId">Whether the call would ask again with the same id.</param>
     /// <returns>False if the server would charge the call twice for asking again.</returns>
-    public async ValueTask<bool> TryCancelAsync(Decision decision, bool keepsItsId)
+    private async ValueTask<bool> TryCancelAsync(Decision decision, bool keepsItsId)
     {
         var lasting = decision.Rules.Where(LateDecisions.IsLasting).Select(answer => answer.Rule.BucketsId).ToList();
         try

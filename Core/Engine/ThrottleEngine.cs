@@ -24,7 +24,6 @@ public sealed partial class ThrottleEngine : IThrottle
     private readonly DecisionMonitor? _monitor;
     private readonly RequestMatcher _matcher;
     private readonly Blocks _blocks;
-    private readonly NewTurns _turns;
     private readonly Enforcement _enforcement;
     private readonly DecisionMaker _decisions;
     private readonly FormerPayers _formerPayers;
@@ -59,8 +58,8 @@ public sealed partial class ThrottleEngine : IThrottle
         var allOrNone = new AllOrNone(buckets, clock);
         Pauses = new(buckets, clock);
         _blocks = new(rules, _matcher, clock);
-        _turns = new(this, clock);
-        var due = new DueCallers(clock, allOrNone, Pauses, _blocks, _turns);
+        var paid = new PaidCallers(buckets, clock, allOrNone, _blocks, new(this, clock));
+        var due = new DueCallers(clock, allOrNone, Pauses, _blocks, paid);
         _enforcement = new(buckets, clock, allOrNone, new(buckets, clock, allOrNone), new(buckets, allOrNone, _decisions), Pauses, due);
         _formerPayers = new(buckets, _matcher, clock);
         _excess = new(buckets, rules.Overrides, clock, instruments);
@@ -187,10 +186,11 @@ public sealed partial class ThrottleEngine : IThrottle
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<Decision> AskBucketsAsync(ThrottleRequest request, BucketCall[] calls, bool waitUntilDue, CancellationToken cancellationToken)
     {
+        var isWaiter = request.MaxWait != TimeSpan.Zero || request.MissedAt != 0;
         var all = new BucketRequests(calls, BucketRequests.One)
         {
             MaxWaitTicks = request.MaxWait.Ticks,
-            AskedAt = request.MaxWait == TimeSpan.Zero ? 0 : _clock.Now,
+            AskedAt = isWaiter ? _clock.Now : 0,
             WaitUntilDue = waitUntilDue,
             Once = request.Id is null ? null : new(_buckets, RequestNote.Of(request)),
         };
@@ -203,7 +203,7 @@ public sealed partial class ThrottleEngine : IThrottle
             all = WithChains(all, request, formerPayers: null);
         }
 
-        var waiter = request.MaxWait == TimeSpan.Zero ? null : new StrongBox<ThrottleRequest>(request);
+        var waiter = isWaiter ? new StrongBox<ThrottleRequest>(request) : null;
         var shown = await _enforcement.AnswerAsync(all, waiter, cancellationToken).ConfigureAwait(false);
         if (_decisions.Decide(request, shown, all.Chains) is { } decision)
         {
@@ -211,30 +211,8 @@ public sealed partial class ThrottleEngine : IThrottle
         }
 
         request = request with { MaxWait = Ticks.ToTimeSpan(Math.Max(0, Ticks.Add(all.AskedAt, all.MaxWaitTicks) - _clock.Now)) };
-        var asking = all.Once?.MissedAt is { } missedAt
-            ? AskLateAsync(request, missedAt, waitUntilDue, cancellationToken)
-            : DecideAsync(request, waitUntilDue, cancellationToken);
-        return await asking.ConfigureAwait(false);
-    }
-
-    /// <summary>Asks again for a caller with an id that has missed its instant.</summary>
-    private async ValueTask<Decision> AskLateAsync(
-        ThrottleRequest request, long missedAt, bool waitUntilDue, CancellationToken cancellationToken)
-    {
-        var again = await DecideAsync(request, waitUntilDue, cancellationToken).ConfigureAwait(false);
-        Decision? answer = null;
-        try
-        {
-            answer = await _turns.CheckRepeatAsync(request, again, missedAt, cancellationToken).ConfigureAwait(false);
-            return answer;
-        }
-        finally
-        {
-            if (answer != again)
-            {
-                await ReturnAsync(again.AsUnseen(), CancellationToken.None).ConfigureAwait(false);
-            }
-        }
+        request = all.Once?.MissedAt is { } missedAt ? request.AfterMissing(missedAt) : request;
+        return await DecideAsync(request, waitUntilDue, cancellationToken).ConfigureAwait(false);
     }
 
     private BucketRequests WithChains(BucketRequests all, ThrottleRequest request, Dictionary<int, OverflowLink?>? formerPayers) =>

@@ -45,6 +45,11 @@ internal sealed class RemoteRequests(IRules rules)
             Id = request.HasId || request.Hold ? IdOf(context, request) : null,
             Extras = request.Trial || request.WithoutOverflow ? new([], request.Trial, request.WithoutOverflow) : null,
         };
+        if (request.MissedAt is { } missedAt)
+        {
+            asked = asked.AfterMissing(MessageTime.Read(missedAt).UtcTicks);
+        }
+
         if (asked.Key is { } key)
         {
             KeyLength.Check(key, $"{path}key");

@@ -29,7 +29,7 @@ public sealed class PaidLateCallerTests : IDisposable
 
     public static TheoryData<string, string> RatesAndPayers => Combinations.Of(OneASecond.Keys, "quota", "credits", "both", "overflow");
 
-    public static TheoryData<string, bool> RatesAndWaits => Combinations.Of(OneASecond.Keys, false, true);
+    public static TheoryData<string> Rates => [.. OneASecond.Keys];
 
     public void Dispose()
     {
@@ -72,16 +72,52 @@ public sealed class PaidLateCallerTests : IDisposable
     }
 
     [Theory]
-    [MemberData(nameof(RatesAndWaits))]
-    public async Task Acquire_AnotherCallStillHasItsId_WaitsForANewTurnAndPaysOnce(string algorithm, bool isWaitOver)
+    [MemberData(nameof(Rates))]
+    public async Task Acquire_AnotherCallStillHasItsId_WaitsForANewTurnAndPaysOnce(string algorithm)
     {
         var stalled = await BeginWaitAsync([OneASecond[algorithm], Daily, Credits]);
         await _throttle.ReserveAsync(Request);
 
-        await StallAsync(isWaitOver ? Request.MaxWait + Second : 3 * Second);
+        await StallAsync(3 * Second);
 
         await AssertGoesAfterAsync(stalled, Second);
         Assert.Equal((97, 97), (await RemainingAsync(Daily), await RemainingAsync(Credits)));
+    }
+
+    [Theory]
+    [MemberData(nameof(Rates))]
+    public async Task Acquire_AnotherCallStillHasItsIdAndItsWaitIsOver_IsRefusedAndLeavesThatCallCharged(string algorithm)
+    {
+        var stalled = await BeginWaitAsync([OneASecond[algorithm], Daily, Credits]);
+        await _throttle.ReserveAsync(Request);
+
+        await StallAsync(Request.MaxWait + Second);
+        await _time.FireUntilAsync(stalled, "the caller is refused");
+
+        var decision = await stalled;
+        Assert.Equal((false, OneASecond[algorithm].Id, Second), (decision.IsAllowed, decision.Rule?.Id, decision.RetryAfter));
+        Assert.Equal((97, 97), (await RemainingAsync(Daily), await RemainingAsync(Credits)));
+    }
+
+    [Theory]
+    [InlineData("2s", 10)]
+    [InlineData("1d", 10)]
+    [InlineData("1d", 120)]
+    public async Task Acquire_WithALease_HoldsNoPlaceDuringItsNewTurnAndOneAfterIt(string lease, int stalledMinutes)
+    {
+        var places = LimitBy.Concurrency("places", 1, lease);
+        var stalled = await BeginWaitAsync([Rate, places, Daily]);
+        _time.Pass(TimeSpan.FromMinutes(stalledMinutes));
+        await TakeRateAsync();
+
+        await WakeAsync(stalled);
+        Assert.Equal(1, await RemainingAsync(places));
+        _time.Pass(Second);
+        await _time.FireUntilAsync(stalled, "the caller goes");
+
+        Assert.Equal((true, 0, 98), ((await stalled).IsAllowed, await RemainingAsync(places), await RemainingAsync(Daily)));
+        await _throttle.EndLeaseAsync((await stalled).Lease!);
+        Assert.Equal(1, await RemainingAsync(places));
     }
 
     [Fact]
@@ -239,7 +275,7 @@ public sealed class PaidLateCallerTests : IDisposable
     private async Task<Task<Decision>> BeginWaitAsync(Rule[] rules, ThrottleRequest? request = null)
     {
         _throttle = new(new LocalRules([.. rules, Wide]), new() { TimeProvider = _time });
-        await _throttle.AcquireAsync(Other);
+        await (await _throttle.LeaseAsync(Other)).DisposeAsync();
         return _throttle.AcquireAsync(request ?? Request, _leaving.Token).AsTask();
     }
 
@@ -248,6 +284,8 @@ public sealed class PaidLateCallerTests : IDisposable
         _time.Pass(length);
         Assert.True((await _throttle.AcquireAsync(Other)).IsAllowed);
     }
+
+    private async Task TakeRateAsync() => Assert.True((await _throttle.AcquireAsync(Other with { Rule = Rate.Id })).IsAllowed);
 
     /// <summary>Fires the caller's timer, and returns when it waits again.</summary>
     private async Task WakeAsync(Task<Decision> stalled)

@@ -9,14 +9,16 @@ using Throttle.Server;
 namespace Throttle.Tests.Server.Remote;
 
 /// <summary>A server crashes while a caller with an id waits a second in it. The client runs on, and resends the request.</summary>
-public sealed class FailoverWaitTests : IAsyncLifetime
+public sealed class FailoverWaitTests : IAsyncLifetime, IDisposable
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
     private static readonly ThrottleRequest Request = new([], MaxWait: TimeSpan.FromSeconds(30)) { Id = new("waiter") };
     private static readonly Rule Rate = LimitBy.SlidingLog("rate", 1, "1s");
     private static readonly Rule Credits = LimitBy.Credits("paid", 9, 9);
+    private static readonly Rule Places = LimitBy.Concurrency("places", 1, "1s");
 
     private readonly VirtualTimeProvider _time = new(new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero));
+    private readonly CancellationTokenSource _leaving = new();
     private LocalThrottle _local = null!;
     private WatchedThrottle _watched = null!;
     private ThrottleServer _server = null!;
@@ -34,6 +36,8 @@ public sealed class FailoverWaitTests : IAsyncLifetime
         await _local.DisposeAsync();
     }
 
+    public void Dispose() => _leaving.Dispose();
+
     [Theory]
     [InlineData("sliding-log")]
     [InlineData("fixed-window")]
@@ -50,7 +54,7 @@ public sealed class FailoverWaitTests : IAsyncLifetime
 
         await FailOverLateAsync();
 
-        Assert.True((await GoAfterASecondAsync(waiting, asks: 4)).IsAllowed);
+        Assert.True((await GoAfterASecondAsync(waiting, asks: 3)).IsAllowed);
         Assert.Equal(8, await CreditsAsync());
     }
 
@@ -80,22 +84,115 @@ public sealed class FailoverWaitTests : IAsyncLifetime
 
         await FailOverLateAsync();
 
-        Assert.True((await GoAfterASecondAsync(waiting, asks: 4)).IsAllowed);
-        Assert.Equal((8, 1), (await CreditsAsync(), (await _local.InspectAsync(target.Id, ""))!.Value.Limiter.Remaining));
+        Assert.True((await GoAfterASecondAsync(waiting, asks: 3)).IsAllowed);
+        Assert.Equal((8, 1), (await CreditsAsync(), await RemainingAsync(target)));
     }
 
     [Fact]
     public async Task Acquire_ResentAfterItsInstantWithALease_HoldsNoPlaceWhileItWaits()
     {
-        var places = LimitBy.Concurrency("places", 1, "1h");
-        var waiting = await BeginWaitAsync(Request, Rate, places, Credits);
+        // A waiter takes its lease at its instant, so the lost call has none.
+        var waiting = await BeginWaitAsync(Request, Rate, Credits);
+        await _local.Rules.ReplaceAsync([Rate, Places, Credits]);
 
         await FailOverLateAsync();
 
-        await Eventually.IsTrueAsync(() => _watched is { Asked: >= 3, Latest.IsCompleted: false }, "the client waits again");
-        Assert.Equal(1, (await _local.InspectAsync(places.Id, ""))!.Value.Limiter.Remaining);
+        await UntilItWaitsAsync(waiting, asks: 3);
+        Assert.Equal(1, await RemainingAsync(Places));
         var decision = await GoAfterASecondAsync(waiting, asks: 3);
-        Assert.Equal((_time.GetUtcNow().AddHours(1), 8), (decision.ExpiresAt, await CreditsAsync()));
+        Assert.Equal((_time.GetUtcNow() + Second, 0, 8), (decision.ExpiresAt, await RemainingAsync(Places), await CreditsAsync()));
+        await _remote.SettleAsync(decision.Hold!);
+        Assert.Equal(1, await RemainingAsync(Places));
+    }
+
+    [Fact]
+    public async Task Acquire_ResentAfterTheLostCallHasTakenALease_KeepsThatPlace()
+    {
+        var places = LimitBy.Concurrency("places", 1, "4s");
+        var waiting = await BeginWaitAsync(Request, Rate, places, Credits);
+        await FailOverLateAsync(turnsAhead: 6);
+        await UntilItWaitsAsync(waiting, asks: 3);
+
+        _time.Advance(5 * Second);
+
+        Assert.True((await GoAfterASecondAsync(waiting, asks: 3)).IsAllowed);
+        Assert.Equal((0, 8), (await RemainingAsync(places), await CreditsAsync()));
+    }
+
+    [Fact]
+    public async Task Acquire_AnotherCallOfItsIdEndsTheirLeaseDuringItsNewTurn_WaitsForAPlace()
+    {
+        var places = LimitBy.Concurrency("places", 1, "1m");
+        var waiting = await BeginWaitAsync(Request, Rate, places, Credits);
+        var other = await _local.ReserveAsync(Request);
+        await FailOverLateAsync();
+        await UntilItWaitsAsync(waiting, asks: 3);
+        await _local.EndLeaseAsync(other.Lease!);
+        var stranger = await _local.AcquireAsync(new ThrottleRequest([]) { Rule = places.Id });
+
+        _time.Advance(3 * Second);
+        await UntilItWaitsAsync(waiting, asks: 3);
+        await _local.EndLeaseAsync(stranger.Lease!);
+
+        var decision = await waiting.WaitAsync(Patience.OfTest);
+        Assert.Equal((true, 0, 8), (decision.IsAllowed, await RemainingAsync(places), await CreditsAsync()));
+        await _remote.SettleAsync(decision.Hold!);
+        Assert.Equal(1, await RemainingAsync(places));
+    }
+
+    [Theory]
+    [InlineData(OnExpiry.Keep)]
+    [InlineData(OnExpiry.Return)]
+    public async Task Hold_NewTurnLastsLongerThanItsTtl_CanBeSettled(OnExpiry onExpiry)
+    {
+        var hold = Request with { Id = new("waiter") { Lifetime = 4 * Second, OnExpiry = onExpiry } };
+        var waiting = await BeginWaitAsync(hold, Rate, Credits);
+        await FailOverLateAsync(turnsAhead: 10);
+        await UntilItWaitsAsync(waiting, asks: 3);
+
+        _time.Advance(9 * Second);
+        var decision = await GoAfterASecondAsync(waiting, asks: 3);
+        _time.Advance(3 * Second);
+
+        Assert.Equal(8, await CreditsAsync());
+        await _remote.SettleAsync(decision.Hold!, cost: 0);
+        Assert.Equal(9, await CreditsAsync());
+    }
+
+    [Fact]
+    public async Task Hold_CancelledDuringItsNewTurnAfterAnotherCallOfItsIdHasGone_StaysCharged()
+    {
+        var hold = Request with { Id = new("waiter") { Lifetime = 60 * Second } };
+        var waiting = await BeginWaitAsync(hold, Rate, Credits);
+        await _local.ReserveAsync(hold);
+        await FailOverLateAsync();
+        await UntilItWaitsAsync(waiting, asks: 3);
+
+        await _leaving.CancelAsync();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting.WaitAsync(Patience.OfTest));
+        Assert.Equal(8, await CreditsAsync());
+    }
+
+    [Fact]
+    public async Task Acquire_ResentAfterItHasPaid_WaitsBeyondItsMaxWait()
+    {
+        var waiting = await BeginWaitAsync(Request with { MaxWait = 2 * Second }, Rate, Credits);
+
+        await FailOverLateAsync();
+
+        Assert.True((await GoAfterASecondAsync(waiting, asks: 3)).IsAllowed);
+    }
+
+    [Fact]
+    public async Task Acquire_ResentUnderARateAloneAfterItsMaxWait_IsRefused()
+    {
+        var waiting = await BeginWaitAsync(Request with { MaxWait = 2 * Second }, Rate);
+
+        await FailOverLateAsync();
+
+        var decision = await waiting.WaitAsync(Patience.OfTest);
+        Assert.Equal((false, Second), (decision.IsAllowed, decision.RetryAfter));
     }
 
     [Fact]
@@ -143,30 +240,41 @@ public sealed class FailoverWaitTests : IAsyncLifetime
         await StartAsync(rules);
         await TakeRateAsync();
         _watched.LosesNextAnswer = true;
-        var waiting = _remote.AcquireAsync(request).AsTask();
+        var waiting = _remote.AcquireAsync(request, _leaving.Token).AsTask();
         await _watched.UntilAskedAsync(times: 1);
         return waiting;
     }
 
-    /// <summary>Another caller takes the permit of the instant at which the client notices the crash.</summary>
-    private async Task FailOverLateAsync()
+    /// <summary>Other callers take the permits from the instant at which the client notices the crash.</summary>
+    private async Task FailOverLateAsync(int turnsAhead = 1)
     {
         _time.Advance(3 * Second);
-        await TakeRateAsync();
+        for (var i = 0; i < turnsAhead; i++)
+        {
+            Assert.True((await _local.ReserveAsync(new ThrottleRequest([], MaxWait: i * Second) { Rule = Rate.Id })).IsAllowed);
+        }
+
         await _link.CutAsync();
+    }
+
+    private async Task UntilItWaitsAsync(Task<Decision> waiting, int asks)
+    {
+        await Eventually.IsTrueAsync(() => waiting.IsCompleted || _watched.Asked == asks, "the client asks again");
+        Assert.Equal((false, false), (waiting.IsCompleted, _watched.Latest.IsCompleted));
     }
 
     private async Task<Decision> GoAfterASecondAsync(Task<Decision> waiting, int asks)
     {
-        await Eventually.IsTrueAsync(() => waiting.IsCompleted || _watched.Asked == asks, "the client asks again");
-        Assert.Equal((false, false), (waiting.IsCompleted, _watched.Latest.IsCompleted));
+        await UntilItWaitsAsync(waiting, asks);
         _time.Advance(Second);
         return await waiting.WaitAsync(Patience.OfTest);
     }
 
     private async Task TakeRateAsync() => Assert.True((await _local.AcquireAsync(new ThrottleRequest([]) { Rule = Rate.Id })).IsAllowed);
 
-    private async Task<long> CreditsAsync() => (await _local.InspectAsync(Credits.Id, ""))!.Value.Limiter.Remaining;
+    private Task<long> CreditsAsync() => RemainingAsync(Credits);
+
+    private async Task<long> RemainingAsync(Rule rule) => (await _local.InspectAsync(rule.Id, ""))!.Value.Limiter.Remaining;
 
     /// <summary>A clock that the client takes for the system's. Its timers fire in time, so the client sees no stall.</summary>
     private sealed class PunctualTime(TimeProvider inner) : TimeProvider, IRealTime

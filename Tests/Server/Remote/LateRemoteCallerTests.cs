@@ -93,7 +93,7 @@ public sealed class LateRemoteCallerTests : IAsyncLifetime, IDisposable
 
         var stalled = await StallInAcquireAsync(new("late"));
 
-        Assert.True((await GoAfterASecondAsync(stalled, asks: 3)).IsAllowed);
+        Assert.True((await GoAfterASecondAsync(stalled)).IsAllowed);
         Assert.Equal(8, await RemainingAsync(Credits));
     }
 
@@ -110,6 +110,21 @@ public sealed class LateRemoteCallerTests : IAsyncLifetime, IDisposable
 
         Assert.Equal(HttpStatusCode.OK, (await GoAfterASecondAsync(call, asks: 1)).StatusCode);
         Assert.Equal(8, await RemainingAsync(Credits));
+    }
+
+    [Fact]
+    public async Task Handler_StalledBeyondItsWaitAfterARepeatOfItsIdHasGone_StaysCharged()
+    {
+        await StartAsync(OneASecond("log"), Credits);
+        var request = new ThrottleRequest([], MaxWait: Stall) { Id = new("late") };
+        using var client = CreateClient(request);
+
+        var call = await StallInHandlerAsync(client, TimeSpan.FromMinutes(1));
+        Assert.True((await _local.AcquireAsync(request)).IsRepeated);
+        await _clientTime.FireUntilAsync(Task.WhenAny(call, _watched.UntilAskedAsync(times: 1)), "the call wakes");
+
+        Assert.Equal(8, await RemainingAsync(Credits));
+        Assert.Equal(HttpStatusCode.OK, (await GoAfterASecondAsync(call, asks: 1)).StatusCode);
     }
 
     [Fact]
@@ -155,21 +170,23 @@ public sealed class LateRemoteCallerTests : IAsyncLifetime, IDisposable
         await StartAsync(OneASecond("bucket"), Credits, Places);
         _watched.TakesPermitsBack = false;
 
-        var decision = await GoAfterASecondAsync(await StallInAcquireAsync(IdOf(id)), asks: id is null ? 2 : 3);
+        var decision = await GoAfterASecondAsync(await StallInAcquireAsync(IdOf(id)));
 
         Assert.Equal((true, 3), (decision.IsAllowed, decision.Rules.Count));
         Assert.Equal((8, 0), (await RemainingAsync(Credits), await RemainingAsync(Places)));
     }
 
-    [Fact]
-    public async Task Acquire_StalledAndItsStreamCannotReturnIt_GetsANewHoldWithItsWholeTtl()
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public async Task Acquire_StalledAndItsStreamCannotReturnIt_HasAHoldWithItsWholeTtl(int stalls)
     {
         await StartAsync(OneASecond("bucket"), Credits);
         _watched.LostReturns = 1;
-        var stalled = await StallInAcquireAsync(new("late") { Lifetime = Stall });
+        var stalled = await StallInAcquireAsync(new("late") { Lifetime = stalls * Stall });
         var decision = await GoAfterASecondAsync(stalled);
 
-        _serverTime.Advance(Stall - Second);
+        _serverTime.Advance((stalls * Stall) - Second);
         await _remote.SettleAsync(decision.Hold!, cost: 0);
 
         Assert.Equal(9, await RemainingAsync(Credits));
