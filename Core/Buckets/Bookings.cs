@@ -63,6 +63,9 @@ internal sealed class Bookings<TState>
         return new StateWriter(BucketFormat.Booked).Add(content).ToArray();
     }
 
+    public Bookings<TState> Copy() =>
+        new() { _items = _items.Copy(), Permits = Permits, Version = Version, FreshAt = FreshAt, Refunded = Refunded };
+
     /// <param name="booking">The booking.</param>
     /// <param name="freshAt">The instant at which its permits stop counting.</param>
     public void Add(in Booking<TState> booking, long freshAt)

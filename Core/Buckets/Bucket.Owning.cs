@@ -97,6 +97,9 @@ public abstract partial class Bucket
     /// <summary>Returns a bucket that has only the state of the present limit. That state counts the booked permits.</summary>
     internal abstract Bucket CopyState();
 
+    /// <summary>Returns a bucket with the state of the present limit, its bookings at their instants, and its prefetched permits.</summary>
+    private protected abstract Bucket CopyWithPromises();
+
     /// <summary>Returns a bucket with the limiter's state some ticks earlier; null if the algorithm cannot move a state.</summary>
     internal abstract Bucket? Earlier(long ticks);
 
@@ -141,7 +144,13 @@ public abstract partial class Bucket
     internal Bucket CopyToLookAt(long now)
     {
         Peek(0, now);
-        var copy = Resting is null ? CopyState() : Restore(Spec, BucketFormat.Write(CopyState().Save(), null, Resting));
+        var copy = CopyWithPromises();
+        if (Resting is not null)
+        {
+            var withResting = BucketFormat.Write(CopyState().Save(), null, Resting);
+            copy.Ledger = Restore(Spec, withResting).Ledger;
+        }
+
         copy.Pause = Pause;
         copy.KeepLog(Log);
         return copy;

@@ -236,6 +236,9 @@ internal sealed class Bucket<TState> : Bucket
 
     internal override Bucket CopyState() => new Bucket<TState>(_shared, IsBalance ? _state : WithBookings(Limiter.Clone(_state)));
 
+    private protected override Bucket CopyWithPromises() =>
+        IsBalance ? CopyState() : new Bucket<TState>(_shared, Limiter.Clone(_state), _waiting?.CopyPromises());
+
     internal override void ChargeBookings(long now)
     {
         _waiting?.Settle(ref _state, Limiter, now);

@@ -57,6 +57,13 @@ internal sealed class PrefetchedPermits
         return [.. writer.ToArray(), .. state];
     }
 
+    public PrefetchedPermits Copy()
+    {
+        var copy = new PrefetchedPermits { Total = Total };
+        copy._holdings.AddRange(_holdings);
+        return copy;
+    }
+
     /// <summary>Records what a client holds from now on.</summary>
     public void Add(long client, long permits, long expiresAt)
     {

@@ -72,6 +72,10 @@ internal sealed class Waiting<TState>
     /// <summary>Creates what a bucket keeps that replaces one of another algorithm; null if that is nothing.</summary>
     public static Waiting<TState>? Of(WaiterQueue? kept) => kept is { Count: > 0 } ? new() { Detached = kept } : null;
 
+    /// <summary>Returns a copy of what the state does not count yet: the bookings and the prefetched permits; null if there are none.</summary>
+    public Waiting<TState>? CopyPromises() =>
+        Bookings is null && Prefetched is null ? null : new() { Bookings = Bookings?.Copy(), Prefetched = Prefetched?.Copy() };
+
     /// <summary>Brings a state up to date with the bookings that are due, and with the prefetched permits.</summary>
     public void Settle(ref TState state, ILimiter<TState> limiter, long now)
     {

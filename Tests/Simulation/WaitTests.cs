@@ -18,6 +18,7 @@ public sealed class WaitTests
     [InlineData("2600801,2702823,2702901,2709961,2725301,2826423,2826883", 7)] // Callers of several processes that race for an instant.
     [InlineData("2844662", 1)] // A window whose start moves, because a caller finds no lease at its instant.
     [InlineData("3100938", 1)] // A crash delays the answer to a caller that waits out its delay itself.
+    [InlineData("3750518", 1)] // A caller with a lease looks at a fair share in which another member has booked.
     [InlineData("1910,3154", 2)] // Callers in the line of a queue whose silo stops.
     public Task Callers_InRareStories_KeepEachRuleAndLoseNoTime(string seeds, int count) => RunAsync(seeds, count);
 

@@ -214,6 +214,49 @@ public sealed class BookingTests
         }
     }
 
+    /// <summary>A peek must not move a key to its caller's plan or share, so it looks at a copy.</summary>
+    [Theory]
+    [InlineData("members")]
+    [InlineData("levels")]
+    [InlineData("logs")]
+    [InlineData("windows")]
+    [InlineData("algorithms")]
+    [InlineData("quota")]
+    public void Peek_ByAnotherCallerThanTheLast_AnswersAsItsRequest(string kind)
+    {
+        var limits = LimitsOfTwoCallers(kind);
+        var random = new Random(2);
+        var bucket = Bucket.Create(limits[0], Start);
+        var now = Start;
+        for (var step = 0; step < 2_000; step++)
+        {
+            now += random.Next(4) * Second / 2;
+            var limit = limits[random.Next(2)];
+            var permits = random.Next(1, 4);
+            var peeked = KeyLimit.AsSeenBy(caller: null, bucket, limit, OnChange.CarryOver, now).Peek(permits, now);
+
+            bucket = KeyLimit.Follow(bucket, limit, OnChange.CarryOver, now);
+            var decision = bucket.Acquire(permits, now);
+
+            Assert.Equal((step, decision.IsAllowed, decision.RetryAfterTicks), (step, peeked.IsAllowed, peeked.RetryAfterTicks));
+            bucket.Run(BookingOf(random.Next(1, 3), random.Next(1, 20) * Second / 2, maxWaitTicks: 10 * Second), now);
+        }
+    }
+
+    [Fact]
+    public void Peek_UnderAnotherPlanWhileClientsHoldPermits_AnswersAsItsRequest()
+    {
+        var other = LimitBy.TokenBucket("a", 100, "200/s").Limit;
+        var bucket = Bucket.Create(LimitBy.TokenBucket("a", 100, "1000/s").Limit, Start);
+        Assert.True(bucket.Run(new PrefetchOp(1, 0, 0, 10), Start).Decision.Grant.Permits > 0);
+        Book(bucket, permits: 1, seconds: 60);
+
+        var peeked = KeyLimit.AsSeenBy(caller: null, bucket, other, OnChange.CarryOver, Start).Peek(100, Start);
+
+        var decision = KeyLimit.Follow(bucket, other, OnChange.CarryOver, Start).Acquire(100, Start);
+        Assert.Equal((false, decision.RetryAfterTicks), (peeked.IsAllowed, peeked.RetryAfterTicks));
+    }
+
     [Fact]
     public void Leave_FromTheFrontOfALongLine_MovesEverybodyUp()
     {
@@ -225,6 +268,20 @@ public sealed class BookingTests
 
         Assert.Equal(Enumerable.Range(1, 300).Select(turn => Start + (turn * Second)), waiters[200..].Select(waiter => waiter.DueAt));
         Assert.Equal(301 * Second, bucket.Peek(1, Start, 3_600 * Second).DelayTicks);
+    }
+
+    private static LimiterSpec[] LimitsOfTwoCallers(string kind)
+    {
+        var shared = (FairShareSpec)LimitBy.FairShare("a", "3/s", 6, "user").Limit;
+        return kind switch
+        {
+            "members" => [shared.For("ann"), shared.For("bob")],
+            "levels" => [LimitBy.TokenBucket("a", 4, "3/s").Limit, LimitBy.TokenBucket("a", 6, "4/s").Limit],
+            "logs" => [LimitBy.SlidingLog("a", 9, "3s").Limit, LimitBy.SlidingLog("a", 12, "3s").Limit],
+            "windows" => [LimitBy.FixedWindow("a", 9, "3s").Limit, LimitBy.FixedWindow("a", 12, "3s").Limit],
+            "algorithms" => [LimitBy.TokenBucket("a", 4, "3/s").Limit, LimitBy.SlidingLog("a", 12, "3s").Limit],
+            _ => [LimitBy.TokenBucket("a", 4, "3/s").Limit, LimitBy.FixedWindow("a", 400, "2m").Limit],
+        };
     }
 
     private static AcquireOnceOp BookingOf(long permits, long notBeforeTicks, long maxWaitTicks)
