@@ -1,4 +1,5 @@
 using Throttle.Core.Buckets;
+using Throttle.Core.Limiters;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Usage;
 
@@ -16,6 +17,18 @@ internal sealed class WaitPlace(Guid ticket, BucketWaiter waiter)
 
     /// <summary>The answer, when it is ready for the caller; cancelled after the caller has left.</summary>
     public Task<BucketReply> Answer { get; set; } = null!;
+
+    /// <summary>The lease that the line has granted; null before that, and after the caller has left.</summary>
+    public Grant? Lease =>
+        waiter.IsInLine && Answer is { IsCompletedSuccessfully: true, Result: { Status: BucketStatus.Answered, IsAllowed: true } reply }
+            ? reply.Grant
+            : null;
+
+    /// <summary>Whether the caller gets a lease only with a call that begins after the grant. A direct caller may be slow to call.</summary>
+    public bool MustFetchLease => waiter.IsInLine && Direct is null;
+
+    /// <summary>Ends the latest call; null if that has ended.</summary>
+    public CancellationTokenSource? LatestCall { get; set; }
 
     /// <summary>Whether storage covers the granted permits, so that the caller may learn the instant from which they are valid.</summary>
     public bool IsPromised { get; set; }

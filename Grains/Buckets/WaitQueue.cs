@@ -9,18 +9,26 @@ namespace Throttle.Grains.Buckets;
 /// The callers that wait for one bucket, with an open call or between two calls. The bucket keeps their order, and this class keeps their calls.
 /// It exists only while callers wait.
 /// </summary>
+/// <remarks>
+/// A grain cannot see that the caller of an open call has crashed. So an engine fetches its lease with a new call. If it does not,
+/// all callers in line must call again, and those that stay away lose their places together.
+/// </remarks>
 internal sealed class WaitQueue(BucketOwner owner)
 {
     // These are real times, like the time-outs of calls.
     private static readonly TimeSpan LongestCall = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan CallWhileClosing = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan LongestAbsence = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan BetweenLeaseChecks = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan AbsenceBeforeRollCall = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan LongestAbsenceFromLine = TimeSpan.FromSeconds(3);
 
     private readonly Dictionary<Guid, WaitPlace> _places = [];
     private readonly CancellationTokenSource _closing = CancellationTokenSource.CreateLinkedTokenSource(owner.Context.Silo.Draining);
 
     // Whether a caller has no open call and may not return, so that the places must be checked.
     private bool _hasAbsent;
+    private bool _isWatchingLeases;
 
     public bool IsEmpty => _places.Count == 0;
 
@@ -63,17 +71,20 @@ internal sealed class WaitQueue(BucketOwner owner)
     public async Task<WaitReply> KeepOpenAsync(WaitPlace place, CancellationToken cancellationToken)
     {
         place.OpenCalls++;
+        var isFetch = place.Answer.IsCompleted;
 
         // A caller asks again at once. If that call ended at once, too, it would flood a silo that stops.
         var isClosing = _closing.IsCancellationRequested;
         using (var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, isClosing ? default : _closing.Token))
         {
+            place.LatestCall = ending;
             await ((Task)place.Answer)
                 .WaitAsync(isClosing ? CallWhileClosing : LongestCall, RealTime, ending.Token)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            place.LatestCall = place.LatestCall == ending ? null : place.LatestCall;
         }
 
-        return EndCall(place, cancellationToken);
+        return EndCall(place, isFetch, cancellationToken);
     }
 
     /// <summary>Removes a caller that has left, or that is not expected to return.</summary>
@@ -86,9 +97,9 @@ internal sealed class WaitQueue(BucketOwner owner)
             return place.HasLeft;
         }
 
-        if (place is { Waiter.IsInLine: true, Answer: { IsCompletedSuccessfully: true, Result: { Status: BucketStatus.Answered, IsAllowed: true } lease } })
+        if (place.Lease is { } lease)
         {
-            (place.HasLeft, place.Answer) = (bucket.Return(lease.Grant, turn.Now), Task.FromCanceled<BucketReply>(new(canceled: true)));
+            (place.HasLeft, place.Answer) = (bucket.Return(lease, turn.Now), Task.FromCanceled<BucketReply>(new(canceled: true)));
         }
         else
         {
@@ -104,13 +115,8 @@ internal sealed class WaitQueue(BucketOwner owner)
     /// <summary>Removes callers whose last call ended so long ago that they will not return.</summary>
     public void RemoveAbsentCallers()
     {
-        var absent = _places.Values.Where(place => place.OpenCalls == 0).ToList();
-        _hasAbsent = absent.Count > 0;
-        foreach (var place in absent.FindAll(place => RealTime.GetElapsedTime(place.LastCallAt) >= LongestAbsence))
-        {
-            Leave(place);
-            _places.Remove(place.Ticket);
-        }
+        _hasAbsent = _places.Values.Any(place => place.OpenCalls == 0);
+        Remove(place => IsAbsent(place, LongestAbsence));
     }
 
     /// <summary>Sends callers without permits away, because the rule was removed or the key is erased. They then ask again.</summary>
@@ -146,6 +152,8 @@ internal sealed class WaitQueue(BucketOwner owner)
             place.Direct!.Count(new(WaitStatus.Answered, place.Answer.IsCompletedSuccessfully ? place.Answer.Result : promise));
         }
 
+        // The next owner does not know their tickets.
+        Remove(place => place is { Waiter.IsInLine: true, OpenCalls: 0 });
         _closing.Cancel();
         _closing.Dispose();
     }
@@ -173,10 +181,59 @@ internal sealed class WaitQueue(BucketOwner owner)
         }
 
         Count(place, answer.Value);
+        if (place.MustFetchLease && answer.Value.IsAllowed && !_isWatchingLeases && !_closing.IsCancellationRequested)
+        {
+            WatchLeasesAsync().Ignore();
+        }
+
         return owner.Context.Number(owner.Activation.Id, new(answer.Value, owner.Key.Version));
     }
 
-    private WaitReply EndCall(WaitPlace place, CancellationToken cancellationToken)
+    /// <summary>Runs for as long as leases wait for their callers.</summary>
+    private async Task WatchLeasesAsync()
+    {
+        var closing = _closing.Token;
+        _isWatchingLeases = true;
+        while (_isWatchingLeases)
+        {
+            await Task.Delay(BetweenLeaseChecks, RealTime, closing);
+            closing.ThrowIfCancellationRequested();
+            _isWatchingLeases = CheckLeases();
+        }
+    }
+
+    /// <returns>Whether a lease still waits for its caller.</returns>
+    private bool CheckLeases()
+    {
+        using var turn = owner.Enter();
+        var line = _places.Values.Where(place => place.MustFetchLease).ToList();
+        if (line.Exists(place => place.Lease is not null && IsAbsent(place, AbsenceBeforeRollCall)))
+        {
+            Remove(place => place.MustFetchLease && IsAbsent(place, LongestAbsenceFromLine));
+            line.ForEach(place => place.LatestCall?.Cancel());
+        }
+
+        return line.Exists(place => place.Lease is not null);
+    }
+
+    private bool IsAbsent(WaitPlace place, TimeSpan atLeast) =>
+        place.OpenCalls == 0 && RealTime.GetElapsedTime(place.LastCallAt) >= atLeast;
+
+    /// <summary>Begins at the end of the line, so that no returned lease goes to a caller that is removed, too.</summary>
+    private void Remove(Func<WaitPlace, bool> isGone)
+    {
+        foreach (var place in _places.Values.Where(isGone).OrderByDescending(place => place.Waiter.Number))
+        {
+            // A lease that is being stored can go back only afterwards.
+            var isBeingStored = !Leave(place) && place is { Waiter.IsInLine: true, Answer.IsCompleted: false };
+            if (!isBeingStored)
+            {
+                _places.Remove(place.Ticket);
+            }
+        }
+    }
+
+    private WaitReply EndCall(WaitPlace place, bool isFetch, CancellationToken cancellationToken)
     {
         using var turn = owner.Enter();
         (place.OpenCalls, place.LastCallAt) = (place.OpenCalls - 1, RealTime.GetTimestamp());
@@ -186,7 +243,8 @@ internal sealed class WaitQueue(BucketOwner owner)
         }
 
         cancellationToken.ThrowIfCancellationRequested();
-        if (!place.Answer.IsCompleted)
+        var mustFetch = !isFetch && place is { MustFetchLease: true, Lease: not null } && !_closing.IsCancellationRequested;
+        if (!place.Answer.IsCompleted || mustFetch)
         {
             _hasAbsent = true;
             return StillWaiting(place, turn.Now);
