@@ -12,7 +12,7 @@ public ref partial struct BucketRef<TState>
     /// <summary>Runs a <see cref="SettleOp"/>.</summary>
     internal SettleAnswer Settle(SettleOp op)
     {
-        if (FindRequest(op) is not { } request)
+        if (FindRequest(op) is not { } request || (op.IsOverdue && IsPaymentShared(request)))
         {
             return new(null, 0, Peek(0));
         }
@@ -144,6 +144,10 @@ public ref partial struct BucketRef<TState>
             Apply(request, RequestEvent.Undo);
         }
     }
+
+    /// <summary>Whether another call of the id could go free if a late caller cancelled the request.</summary>
+    private readonly bool IsPaymentShared(RequestEntry request) =>
+        request is { HasEnded: false, Calls.All: not [_] } && (request.IsOfBalance || _shared.IsQuota);
 
     private readonly RequestEvent EventOf(WithdrawCause cause, RequestEntry request)
     {

@@ -7,7 +7,7 @@ internal sealed class OverdueHolds(IThrottle throttle, TimeProvider time)
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
 
-    /// <summary>Cancels the hold of a late call, unless another call of its id could need the payment.</summary>
+    /// <summary>Cancels the hold of a late call. The buckets keep a payment that another call of the id shares.</summary>
     /// <param name="asked">The request as the user has made it. If it has no id, nobody else knows that of the decision.</param>
     /// <param name="decision">The decision of the call.</param>
     /// <param name="lateTicks">The time since its instant.</param>
@@ -16,41 +16,46 @@ internal sealed class OverdueHolds(IThrottle throttle, TimeProvider time)
     {
         if (asked.Id is not { } id)
         {
-            return TryCancelAsync(decision, keepsItsId: false);
+            return TryCancelAsync(decision, keepsItsId: false, canRepeat: false);
         }
 
         // Only a repeat keeps a hold or a lease from ending during a new turn.
-        var wouldEnd = (id.MayBeSettled || decision.Lease is not null) && !LateDecisions.CanRepeat(asked, lateTicks);
-        return wouldEnd && !decision.IsRepeated ? TryCancelAsync(decision, keepsItsId: true) : new(false);
+        var canRepeat = LateDecisions.CanRepeat(asked, lateTicks);
+        var wouldEnd = !canRepeat && !decision.IsRepeated && (id.MayBeSettled || decision.Lease is not null);
+        var hasPaid = decision.Rules.Any(LateDecisions.IsLasting);
+        return hasPaid || wouldEnd ? TryCancelAsync(decision, keepsItsId: true, canRepeat) : new(false);
     }
 
     /// <summary>Returns quotas and credits first, so that a call which stays charged still has its other permits.</summary>
     /// <param name="decision">The decision of the call.</param>
     /// <param name="keepsItsId">Whether the call would ask again with the same id.</param>
-    /// <returns>False if the server would charge the call twice for asking again.</returns>
-    private async ValueTask<bool> TryCancelAsync(Decision decision, bool keepsItsId)
+    /// <param name="canRepeat">Whether a repeat of the id would pay once, whatever has come back.</param>
+    /// <returns>False if the call may stay charged.</returns>
+    private async ValueTask<bool> TryCancelAsync(Decision decision, bool keepsItsId, bool canRepeat)
     {
         var lasting = decision.Rules.Where(LateDecisions.IsLasting).Select(answer => answer.Rule.BucketsId).ToList();
+        var isPaymentBack = false;
         try
         {
-            if (lasting.Count > 0 && !await TryReturnAsync(decision, lasting.Contains).ConfigureAwait(false))
+            isPaymentBack = lasting.Count == 0 || await TryReturnAsync(decision, lasting.Contains).ConfigureAwait(false);
+            if (isPaymentBack)
             {
-                return false;
+                // The other limits are soon whole again, so their permits may lapse.
+                await TryReturnAsync(decision, rule => !lasting.Contains(rule)).ConfigureAwait(false);
             }
 
-            // The other limits are soon whole again, so their permits may lapse.
-            await TryReturnAsync(decision, rule => !lasting.Contains(rule)).ConfigureAwait(false);
+            return isPaymentBack;
         }
         catch (FailureException)
         {
-            // The permits may have come back, so the call must not go. A later return would also cancel a repeat of the id.
+            // The permits may have come back, so the call must ask again. A later return would also cancel a repeat of the id.
             if (!keepsItsId)
             {
                 _ = ReturnLaterAsync(decision);
             }
-        }
 
-        return true;
+            return isPaymentBack || !canRepeat;
+        }
     }
 
     private async Task ReturnLaterAsync(Decision decision)

@@ -127,6 +127,37 @@ public sealed class LateRemoteCallerTests : IAsyncLifetime, IDisposable
         Assert.Equal(HttpStatusCode.OK, (await GoAfterASecondAsync(call, asks: 1)).StatusCode);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Handler_WithItsOwnIdStalledBeyondItsWait_IsRefusedAndPaysNothing(bool isQuota)
+    {
+        var payer = isQuota ? LimitBy.FixedWindow("daily", 9, "1d") : Credits;
+        await StartAsync(OneASecond("log"), payer);
+        using var client = CreateClient(new([]) { Id = new("late") });
+
+        var call = await StallInHandlerAsync(client, TimeSpan.FromMinutes(1));
+        await _clientTime.FireUntilAsync(Task.WhenAny(call, _watched.UntilAskedAsync(times: 1)), "the call wakes");
+
+        Assert.True(call.IsCompleted);
+        Assert.Equal((HttpStatusCode.TooManyRequests, 9), ((await call).StatusCode, await RemainingAsync(payer)));
+    }
+
+    [Fact]
+    public async Task Handler_StalledForMostOfItsHoldAfterARepeatHasGone_StaysCharged()
+    {
+        await StartAsync(OneASecond("log"), Credits);
+        var hold = new ThrottleRequest([]) { Id = new("late") { Lifetime = TimeSpan.FromSeconds(90) } };
+        using var client = CreateClient(hold);
+
+        var call = await StallInHandlerAsync(client, TimeSpan.FromMinutes(1));
+        Assert.True((await _local.AcquireAsync(hold)).IsRepeated);
+        await _clientTime.FireUntilAsync(Task.WhenAny(call, _watched.UntilAskedAsync(times: 1)), "the call wakes");
+
+        Assert.Equal(8, await RemainingAsync(Credits));
+        Assert.Equal(HttpStatusCode.OK, (await GoAfterASecondAsync(call, asks: 1)).StatusCode);
+    }
+
     [Fact]
     public async Task Acquire_StalledOnAStreamThatHasFilledUp_WaitsForANewInstantAndPaysOnce()
     {
@@ -259,6 +290,23 @@ public sealed class LateRemoteCallerTests : IAsyncLifetime, IDisposable
         _serverTime.Advance(Second);
         await _clientTime.FireUntilAsync(Task.WhenAll(call, _watched.Confirmed), "the call is sent, and the return is repeated");
         Assert.Equal(HttpStatusCode.OK, (await call).StatusCode);
+        Assert.Equal(8, await RemainingAsync(Credits));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Handler_WithItsOwnIdStalledAndItsReturnFails_WaitsBeyondItsWaitAndPaysOnce(bool hasEffect)
+    {
+        await StartAsync(OneASecond("log"), Credits);
+        using var client = CreateClient(new([]) { Id = new("late") });
+        _watched.TakesPermitsBack = hasEffect;
+        _watched.ConfirmsReturns = false;
+
+        var call = await StallInHandlerAsync(client, TimeSpan.FromMinutes(1));
+        await _clientTime.FireUntilAsync(Task.WhenAny(call, _watched.UntilAskedAsync(times: 1)), "the call wakes");
+
+        Assert.Equal(HttpStatusCode.OK, (await GoAfterASecondAsync(call, asks: 1)).StatusCode);
         Assert.Equal(8, await RemainingAsync(Credits));
     }
 
