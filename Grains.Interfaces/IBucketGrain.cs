@@ -70,7 +70,10 @@ public interface IBucketGrain : IGrainWithStringKey
     ValueTask<WaitReply> WaitAsync(
         Guid ticket, long permits, TimeSpan maxWait, long rulesVersion = 0, string? caller = null, CancellationToken cancellationToken = default);
 
-    /// <summary>Continues a wait. If a caller has not asked for half a minute, it may lose its place.</summary>
+    /// <summary>
+    /// Continues a wait. If a caller has not asked for half a minute, it may lose its place. A caller that has named the version of its
+    /// rules can lose its place in the line for a lease after a few seconds.
+    /// </summary>
     [Alias("Await")]
     [ResponseTimeout(LongCalls.Timeout)]
     [EditorBrowsable(EditorBrowsableState.Never)]
