@@ -34,6 +34,9 @@ public sealed class CallPermit : IAsyncDisposable
             : PermitOutcome.Unavailable;
     }
 
+    /// <summary>Whether the user has chosen the request's id, so that other calls may share its permits.</summary>
+    internal bool MayShareId { get; init; }
+
     /// <summary>The throttle's answer.</summary>
     public Decision Decision { get; }
 
@@ -78,7 +81,8 @@ public sealed class CallPermit : IAsyncDisposable
 
     /// <summary>
     /// Returns the permit if the call was not made: because the permit was not started, has expired, or could not be started. If
-    /// the throttle does not take it back, it stays taken, and nothing is thrown.
+    /// the throttle does not take it back, it stays taken, and nothing is thrown. Other calls with the same id keep their payment, unless
+    /// the permit has expired.
     /// </summary>
     public async ValueTask DisposeAsync()
     {
@@ -111,6 +115,9 @@ public sealed class CallPermit : IAsyncDisposable
         Outcome = PermitOutcome.Returned;
     }
 
+    /// <summary>Tells that the caller will ask again, and not start this permit.</summary>
+    internal void MarkExpired() => Outcome = PermitOutcome.Expired;
+
     /// <summary>Without a spacing rule, the answer only tells of a pause. Calls that waited long for it would then go together.</summary>
     private async ValueTask<StartDecision> AskToStartAsync(MonotonicClock clock, CancellationToken cancellationToken)
     {
@@ -133,7 +140,12 @@ public sealed class CallPermit : IAsyncDisposable
         return answer.IsCompleted ? await answer.ConfigureAwait(false) : StartDecision.Free;
     }
 
-    private async Task ReturnAsync() => await _throttle.ReturnAsync(Decision).ConfigureAwait(false);
+    /// <summary>After an expiry, the whole request ends. Otherwise a repeat would get the expired instant again.</summary>
+    private async Task ReturnAsync()
+    {
+        var leavesOtherCalls = MayShareId && Outcome != PermitOutcome.Expired;
+        await _throttle.ReturnAsync(leavesOtherCalls ? Decision.AsUnseen() : Decision).ConfigureAwait(false);
+    }
 
     private void End(StartDecision begin, long asked)
     {

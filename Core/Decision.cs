@@ -201,7 +201,10 @@ public sealed partial class Decision
     /// <summary>The request, if it had an id.</summary>
     internal RequestNote? Request => _ofId?.Request;
 
-    /// <summary>Whether the caller never gets this decision. Returning an unseen repeat leaves the first request alone.</summary>
+    /// <summary>For each part of the <see cref="Hold"/>, the number by which its bucket tells this call from others of the id.</summary>
+    internal IReadOnlyList<long> Calls => _ofId?.Calls ?? (Granted is { } granted && IsAllowed ? CallsOf(granted) : []);
+
+    /// <summary>Whether the caller never gets or uses this decision. Its return leaves other calls of the id alone.</summary>
     internal bool IsUnseen => _ofId is { IsUnseen: true };
 
     /// <summary>Whether the caller has missed its instant. A return then leaves out the permits that have refilled since.</summary>
@@ -218,6 +221,14 @@ public sealed partial class Decision
     {
         var decision = Of(default, granted, decisive: -1, isAllowed: true, TimeSpan.Zero, at);
         decision._ofId = new(null, null, false) { Hold = hold, IsOverdue = true };
+        return decision;
+    }
+
+    /// <summary>Returns a decision that <see cref="IsUnseen"/>, and serves only for a return.</summary>
+    internal static Decision OfUnseen(string hold, IReadOnlyList<long> calls)
+    {
+        var decision = Of(default, [], decisive: -1, isAllowed: true, TimeSpan.Zero, at: default);
+        decision._ofId = new(null, null, false) { Hold = hold, Calls = calls, IsUnseen = true };
         return decision;
     }
 
@@ -248,9 +259,10 @@ public sealed partial class Decision
     /// <param name="hold">See <see cref="Hold"/>; null if it follows from the id.</param>
     /// <param name="isRepeated">See <see cref="IsRepeated"/>.</param>
     /// <param name="isReturned">See <see cref="IsReturned"/>.</param>
-    internal Decision WithAnswerOfId(string? hold, bool isRepeated, bool isReturned = false)
+    /// <param name="calls">See <see cref="Calls"/>; null if they follow from the id.</param>
+    internal Decision WithAnswerOfId(string? hold, bool isRepeated, bool isReturned = false, IReadOnlyList<long>? calls = null)
     {
-        _ofId = new(Request, Granted, isRepeated) { Hold = hold, IsReturned = isReturned };
+        _ofId = new(Request, Granted, isRepeated) { Hold = hold, IsReturned = isReturned, Calls = calls };
         return this;
     }
 
@@ -320,10 +332,18 @@ public sealed partial class Decision
             : ofId.Granted?.Find(rule.Rule.BucketsId, rule.Key)?.Hold ?? ofId.Request.Id;
     }
 
+    private long[] CallsOf(GrantedCall granted)
+    {
+        var held = Rules.Where(rule => rule.Limiter.IsAllowed);
+        return [.. held.Select(rule => granted.Find(rule.Rule.BucketsId, rule.Key)?.Call ?? 0)];
+    }
+
     // One field for all of these, because most requests have no id. The text of the hold is made on first use, because most are never settled.
     private sealed record AnswerOfId(RequestNote? Request, GrantedCall? Granted, bool IsRepeated)
     {
         public string? Hold { get; set; }
+
+        public IReadOnlyList<long>? Calls { get; init; }
 
         public bool IsReturned { get; init; }
 

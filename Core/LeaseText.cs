@@ -31,10 +31,13 @@ internal static class LeaseText
         return joined;
     }
 
+    /// <summary>Returns the texts of the single rules.</summary>
+    public static string[] Split(string text) => text.Split('.');
+
     /// <summary>Returns the parts of a joined text whose rules pass a test; null if there are none.</summary>
     public static string? Only(string text, Predicate<string> isMeant)
     {
-        var parts = Array.FindAll(text.Split('.'), part => isMeant(ParseOne(part).RuleId));
+        var parts = Array.FindAll(Split(text), part => isMeant(ParseOne(part).RuleId));
         return parts.Length == 0 ? null : string.Join('.', parts);
     }
 
@@ -48,7 +51,7 @@ internal static class LeaseText
         }
 
         var leases = new List<(string, string, Guid)>();
-        foreach (var part in text.Split('.'))
+        foreach (var part in Split(text))
         {
             leases.Add(ParseOne(part));
         }

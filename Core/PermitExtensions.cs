@@ -37,6 +37,7 @@ public static class PermitExtensions
     {
         ArgumentNullException.ThrowIfNull(throttle);
         var decision = await throttle.AcquireAsync(IRemoteThrottle.Returnable(throttle, request), cancellationToken).ConfigureAwait(false);
-        return new(throttle, decision, time ?? Decorators.Find<IClockedThrottle>(throttle)?.Time ?? TimeProvider.System);
+        time ??= Decorators.Find<IClockedThrottle>(throttle)?.Time ?? TimeProvider.System;
+        return new(throttle, decision, time) { MayShareId = request.Id is not null };
     }
 }

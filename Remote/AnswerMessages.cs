@@ -18,7 +18,7 @@ internal static class AnswerMessages
         var decision = Decision.Of(request, rules, decisive, message.Allowed, MessageTime.Read(message.Delay), MessageTime.Read(message.At));
         if (request.Id is not null || message.Repeated)
         {
-            decision.WithAnswerOfId(message.Hold.Length > 0 ? message.Hold : null, message.Repeated);
+            decision.WithAnswerOfId(message.Hold.Length > 0 ? message.Hold : null, message.Repeated, calls: message.Calls);
         }
 
         if (decision.Delay > TimeSpan.Zero)

@@ -27,11 +27,15 @@ public sealed partial class RemoteThrottle
             return await ReturnOverdueAsync(decision, cancellationToken).ConfigureAwait(false);
         }
 
+        if (decision is { IsUnseen: true, Calls.Count: > 0 })
+        {
+            return await ReturnUnusedAsync(decision, cancellationToken).ConfigureAwait(false);
+        }
+
         if (decision.Hold is { } hold)
         {
             // A hold proves that the caller took the permits.
-            return (await SettleAsync(hold, 0, default, cancellationToken).ConfigureAwait(false))
-                .All(settled => settled.Settlement is { IsReturned: true } || settled is { Error: null, Rule.Limit.HasBuckets: false });
+            return await CancelAsync(hold, cancellationToken).ConfigureAwait(false);
         }
 
         var granted = RequestMessages.Write(decision);
@@ -142,6 +146,29 @@ public sealed partial class RemoteThrottle
         var answer = await returning.ConfigureAwait(false);
         ForgetRefusals(decision.Rules.Select(rule => (rule.Rule.Id, rule.Key)));
         return answer.Returned;
+    }
+
+    private async ValueTask<bool> CancelAsync(string hold, CancellationToken cancellationToken)
+    {
+        var rules = await SettleAsync(hold, 0, default, cancellationToken).ConfigureAwait(false);
+        return rules.All(settled => settled.Settlement is { IsReturned: true } || settled is { Error: null, Rule.Limit.HasBuckets: false });
+    }
+
+    private async ValueTask<bool> ReturnUnusedAsync(Decision decision, CancellationToken cancellationToken)
+    {
+        var message = new Wire.ReturnRequest { Unused = new() { Hold = decision.Hold, Calls = { decision.Calls } } };
+        try
+        {
+            var returning = TryCallAsync((server, call) => server.ReturnAsync(message, call), isRepeatable: true, cancellationToken);
+            var (answer, _) = await returning.ConfigureAwait(false);
+            ForgetRefusals(decision.Rules.Select(rule => (rule.Rule.Id, rule.Key)));
+            return answer is { Returned: true };
+        }
+        catch (ArgumentException)
+        {
+            // A server of 0.4.0 can only cancel all calls of the id.
+            return await CancelAsync(decision.Hold!, cancellationToken).ConfigureAwait(false);
+        }
     }
 
     private async ValueTask<Wire.ReturnResponse?> TryEndLeaseAsync(string lease, CancellationToken cancellationToken)

@@ -130,6 +130,7 @@ public sealed class ThrottleHandler : DelegatingHandler
         // The API may have refused another call in the meantime. Disposing the permit gives this call's permits back.
         if (!isInTime || HoldOf(api, _clock.Now) > 0)
         {
+            permit.MarkExpired();
             return null;
         }
 

@@ -98,13 +98,16 @@ internal sealed class OpCalls(ClusterRules rules, GrainCalls calls, PendingRetur
         }
     }
 
-    /// <summary>A silo of 0.4.0 reserves its own next instant, which may be earlier, and takes overdue permits back in full.</summary>
+    /// <summary>
+    /// A silo of 0.4.0 reserves its own next instant, which may be earlier, takes overdue permits back in full, and cancels all calls of an id.
+    /// </summary>
     /// <returns>Null if that release reads the operation as it is.</returns>
     private static OpWire? OlderFormOf(object op) => op switch
     {
         AcquireOnceOp { NotBeforeTicks: not null } booking => OpWire.From(booking with { NotBeforeTicks = null }),
         ReturnOp { IsOverdue: true } back => OpWire.From(back with { IsOverdue = false }),
         SettleOp { IsOverdue: true } cancel => OpWire.From(cancel with { IsOverdue = false }),
+        SettleOp { UnusedCall: not null } cancel => OpWire.From(cancel with { UnusedCall = null }),
         _ => null,
     };
 

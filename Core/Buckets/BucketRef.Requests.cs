@@ -17,6 +17,18 @@ public ref partial struct BucketRef<TState>
             return new(null, 0, Peek(0));
         }
 
+        if (op.UnusedCall is { } unused && !request.HasEnded && request.Calls.Without(unused) is { } others)
+        {
+            Remember(request with { Calls = others });
+            var kept = new Settlement(request.Cost, Uncharged: 0, IsLate: false);
+            return new(kept, 0, Peek(0)) { IsPassedOn = request.IsPassedOn };
+        }
+
+        return Settle(request, op);
+    }
+
+    private SettleAnswer Settle(RequestEntry request, SettleOp op)
+    {
         if (request.IsPassedOn)
         {
             // The payer settles. A cancellation also frees the id here.

@@ -23,6 +23,11 @@ public sealed partial class ThrottleEngine
             return await ReturnOverdueAsync(hold, cancellationToken).ConfigureAwait(false);
         }
 
+        if (decision is { IsUnseen: true, Request: null, Hold: { } unused })
+        {
+            return await ReturnUnusedAsync(unused, decision.Calls, cancellationToken).ConfigureAwait(false);
+        }
+
         if (decision.IsOverdue && !await TryWithdrawExpiredAsync(decision).ConfigureAwait(false))
         {
             return false;
@@ -74,6 +79,20 @@ public sealed partial class ThrottleEngine
             throw new FailureException(failure);
         }
 
+        return settled.All(rule => rule.Settlement is { IsReturned: true });
+    }
+
+    /// <returns>False if a bucket did not answer, or keeps its permits.</returns>
+    private async ValueTask<bool> ReturnUnusedAsync(string hold, IReadOnlyList<long> calls, CancellationToken cancellationToken)
+    {
+        var ops = new List<(BucketCall Call, SettleOp Op)>();
+        foreach (var (part, call) in LeaseText.Split(hold).Zip(calls))
+        {
+            var priced = Price(part, cost: 0, attributes: default);
+            ops.AddRange(priced.Select(cancel => (cancel.Call, cancel.Op with { UnusedCall = call })));
+        }
+
+        var settled = await SettleAsync(ops, attributes: default, cancellationToken).ConfigureAwait(false);
         return settled.All(rule => rule.Settlement is { IsReturned: true });
     }
 

@@ -126,14 +126,20 @@ internal static class PackedAdditions
 
     public static void AddMore(this PackWriter pack, SettleOp op)
     {
-        if (op.NeedsSecret || op.HasUnusedAttributes || op.FixedPrice is not null || op.IsOverdue)
+        var isOfOneCaller = op.IsOverdue || op.UnusedCall is not null;
+        if (op.NeedsSecret || op.HasUnusedAttributes || op.FixedPrice is not null || isOfOneCaller)
         {
             pack.Add(op.NeedsSecret).Add(op.HasUnusedAttributes).AddOptional(op.FixedPrice);
         }
 
-        if (op.IsOverdue)
+        if (isOfOneCaller)
         {
-            pack.Add(true);
+            pack.Add(op.IsOverdue);
+        }
+
+        if (op.UnusedCall is { } call)
+        {
+            pack.Add(call);
         }
     }
 
@@ -145,7 +151,8 @@ internal static class PackedAdditions
         }
 
         op = op with { NeedsSecret = flag != 0, HasUnusedAttributes = pack.Flag(), FixedPrice = pack.Flag() ? pack.Permits() : null };
-        return op with { IsOverdue = pack.TryNumber(out _) };
+        op = op with { IsOverdue = pack.TryNumber(out var overdue) && overdue != 0 };
+        return op with { UnusedCall = pack.TryNumber(out var call) ? call : null };
     }
 
     public static void AddMore(this PackWriter pack, in SettleAnswer answer)

@@ -23,11 +23,26 @@ internal sealed partial class RemoteGrpc
         _ when request.HasPaidBy => throw Invalid("paid_by", $"'{ApiProblem.Shorten(request.PaidBy)}'", "it only with a request"),
         Permits.Lease => ReturnByProofAsync(throttle.EndLeaseOrThrowAsync, request.Lease, request, context),
         Permits.OverdueHold => ReturnByProofAsync(ReturnOverdueAsync, request.OverdueHold, request, context),
+        Permits.Unused => ReturnUnusedAsync(request, context),
         _ => ReturnGrantsAsync(context.GetHttpContext(), request),
     };
 
     private ValueTask<bool> ReturnOverdueAsync(string hold, CancellationToken cancellationToken) =>
         throttle.ReturnAsync(Decision.OfOverdue([], hold, at: default), cancellationToken);
+
+    private Task<Wire.ReturnResponse> ReturnUnusedAsync(Wire.ReturnRequest request, ServerCallContext context)
+    {
+        var calls = request.Unused.Calls;
+        if (calls.Count != LeaseText.Split(request.Unused.Hold).Length)
+        {
+            throw Invalid("unused.calls", $"a list of {calls.Count}", "the field calls of the answer that has the hold");
+        }
+
+        return ReturnByProofAsync(GiveBackAsync, request.Unused.Hold, request, context);
+
+        ValueTask<bool> GiveBackAsync(string hold, CancellationToken cancellationToken) =>
+            throttle.ReturnAsync(Decision.OfUnseen(hold, calls), cancellationToken);
+    }
 
     private Task<Wire.ReturnResponse> ReturnByProofAsync(
         Func<string, CancellationToken, ValueTask<bool>> giveBack, string proof, Wire.ReturnRequest request, ServerCallContext context)

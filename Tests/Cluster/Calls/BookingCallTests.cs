@@ -15,7 +15,7 @@ public sealed class BookingCallTests : IAsyncLifetime
     private static readonly ThrottleRequest Patient = new([("user", "1")], 1, TimeSpan.FromMinutes(10));
 
     private Func<IOutgoingGrainCallContext, Task> _sendBooking = call => call.Invoke();
-    private Func<IOutgoingGrainCallContext, Task> _sendOverdue = call => call.Invoke();
+    private Func<IOutgoingGrainCallContext, Task> _sendReturn = call => call.Invoke();
     private Func<IOutgoingGrainCallContext, Task> _sendToTurns = call => call.Invoke();
     private ThrottleCluster _cluster = null!;
 
@@ -51,10 +51,36 @@ public sealed class BookingCallTests : IAsyncLifetime
     public async Task ReturnOverdue_OwnerOfTheLastRelease_GivesThePermitsBack(bool isByHold)
     {
         var decision = await Throttle.ReserveAsync(Patient with { Id = isByHold ? new("late") : null });
-        _sendOverdue = _ => throw new FormatException("The pack has 1 numbers and 0 texts that this version of Throttle does not know.");
+        _sendReturn = _ => throw new FormatException("The pack has 1 numbers and 0 texts that this version of Throttle does not know.");
 
         await Throttle.ReturnAsync(isByHold ? Decision.OfOverdue([], decision.Hold!, decision.At) : decision.AsOverdue());
 
+        Assert.Equal(9, await ReadQuotaAsync());
+    }
+
+    [Fact]
+    public async Task ReturnUnused_OwnerOfTheLastRelease_GivesThePermitsBack()
+    {
+        var decision = await Throttle.ReserveAsync(Patient with { Id = new("job") });
+        _sendReturn = _ => throw new FormatException("The pack has 2 numbers and 0 texts that this version of Throttle does not know.");
+
+        await Throttle.ReturnAsync(Decision.OfUnseen(decision.Hold!, decision.Calls));
+
+        Assert.Equal(9, await ReadQuotaAsync());
+    }
+
+    [Fact]
+    public async Task ReturnUnused_OneOfTwoCallsTwice_KeepsThePermitsForTheOther()
+    {
+        var job = Patient with { Id = new("job") };
+        var first = await Throttle.ReserveAsync(job);
+        var repeat = await Throttle.ReserveAsync(job);
+
+        await Throttle.ReturnAsync(Decision.OfUnseen(first.Hold!, first.Calls));
+        await Throttle.ReturnAsync(Decision.OfUnseen(first.Hold!, first.Calls));
+        Assert.Equal(8, await ReadQuotaAsync());
+
+        await Throttle.ReturnAsync(Decision.OfUnseen(repeat.Hold!, repeat.Calls));
         Assert.Equal(9, await ReadQuotaAsync());
     }
 
@@ -174,7 +200,7 @@ public sealed class BookingCallTests : IAsyncLifetime
         return op switch
         {
             AcquireOnceOp { NotBeforeTicks: not null } => _sendBooking(call),
-            ReturnOp { IsOverdue: true } or SettleOp { IsOverdue: true } => _sendOverdue(call),
+            ReturnOp { IsOverdue: true } or SettleOp { IsOverdue: true } or SettleOp { UnusedCall: not null } => _sendReturn(call),
             _ => call.Invoke(),
         };
     }

@@ -141,6 +141,10 @@ public sealed class PackedOperationTests
             new SettleOp(Id, Units: 0) { LastCall = 13, NeedsSecret = true, IsOverdue = true },
             $"settle {PackedId} 13 1 0 0 1 0 0 1",
             (new(null, 0, Allowed), $"0 0 {PackedAllowed}")),
+        Of(
+            new SettleOp(Id, Units: 0) { LastCall = 13, NeedsSecret = true, UnusedCall = -6 },
+            $"settle {PackedId} 13 1 0 0 1 0 0 0 -6",
+            (new(null, 0, Allowed), $"0 0 {PackedAllowed}")),
         Of(new WithdrawOp(Id, 6, WithdrawCause.Overdue), $"withdraw {PackedId} 6 3", (7, "7")),
         Of(new KeepRequestOp(Id, 90), $"keep {PackedId} 90", (true, "1"), (false, "0")),
         Of(

@@ -54,6 +54,25 @@ public sealed class RemoteServiceTests
     }
 
     [Fact]
+    public async Task Return_OfAnUnusedCall_NeedsItsCalls()
+    {
+        await using var node = await TestNode.StartAsync(Rules, GrpcCaller.Listen);
+        using var caller = new GrpcCaller(node.Node);
+        var request = Request(2);
+        request.WithGrants = true;
+        var held = await caller.AskAsync<AcquireRequest, Decision>($"{Service}Hold", request);
+        var unused = new ReturnRequest { Unused = new() { Hold = held.Hold } };
+
+        var status = await caller.FailAsync<ReturnRequest, ReturnResponse>($"{Service}Return", unused);
+        unused.Unused.Calls.Add(held.Calls);
+        var answer = await caller.AskAsync<ReturnRequest, ReturnResponse>($"{Service}Return", unused);
+
+        Assert.Equal((StatusCode.InvalidArgument, true), (status.StatusCode, answer.Returned));
+        Assert.Contains("unused.calls", status.Detail, StringComparison.Ordinal);
+        Assert.Equal(1, (await AcquireAsync(caller)).Rule.Remaining);
+    }
+
+    [Fact]
     public async Task Return_WithoutALease_NeedsTheScopeRefund()
     {
         await using var node = await TestNode.StartAsync(Rules, server =>

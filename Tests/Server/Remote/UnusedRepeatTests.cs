@@ -1,0 +1,166 @@
+using Throttle.AspNetCore.Outgoing;
+using Throttle.Core;
+using Throttle.Core.Local;
+using Throttle.Core.Rules;
+using Throttle.Core.Time;
+using Throttle.Remote;
+using Throttle.Server;
+using Throttle.Server.Access;
+
+namespace Throttle.Tests.Server.Remote;
+
+/// <summary>Two calls have the same id, and share one payment. It comes back only if neither of them is made.</summary>
+/// <remarks>The client's token has only the scope <c>ask</c>.</remarks>
+public sealed class UnusedRepeatTests : IAsyncLifetime, IDisposable
+{
+    private static readonly ThrottleRequest Job = new([], MaxWait: TimeSpan.FromMinutes(1)) { Id = new("job") };
+    private static readonly Rule Rate = LimitBy.SlidingLog("rate", 1, "10s");
+
+    private readonly TempFolder _folder = new();
+    private readonly StallingTime _clientTime = new();
+    private readonly VirtualTimeProvider _serverTime = new(new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero));
+    private LocalThrottle _local = null!;
+    private ThrottleServer _server = null!;
+    private RemoteThrottle _remote = null!;
+
+    public static TheoryData<string, bool> PayersAndChoices => new()
+    {
+        { "credits", false }, { "quota", false }, { "overflow", false },
+        { "credits", true }, { "quota", true }, { "overflow", true },
+    };
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync()
+    {
+        _remote.Dispose();
+        await _server.StopAsync();
+        await _server.DisposeAsync();
+        await _local.DisposeAsync();
+    }
+
+    public void Dispose() => _folder.Dispose();
+
+    [Theory]
+    [MemberData(nameof(PayersAndChoices))]
+    public async Task Handler_WaitingCallsAreCancelledInTurn_OnlyTheLastGetsThePaymentBack(string payer, bool firstEndsFirst)
+    {
+        await StartAsync(payer);
+        await _local.AcquireAsync(new ThrottleRequest([]) { Rule = Rate.Id });
+        var handler = new ThrottleHandler(_remote, new() { TimeProvider = _clientTime, Ask = _ => Job });
+        using var client = new HttpClient(handler);
+        var cancelFirst = await BeginAsync(client);
+        var cancelRepeat = await BeginAsync(client);
+
+        await (firstEndsFirst ? cancelFirst() : cancelRepeat());
+        Assert.Equal((8, 20), (await RemainingAsync(), await SecondsToNextAsync()));
+
+        await (firstEndsFirst ? cancelRepeat() : cancelFirst());
+        Assert.Equal((9, 10), (await RemainingAsync(), await SecondsToNextAsync()));
+    }
+
+    [Theory]
+    [MemberData(nameof(PayersAndChoices))]
+    public async Task Permit_OfARepeatIsDisposed_TheStartedCallStaysCharged(string payer, bool isRemote)
+    {
+        await StartAsync(payer);
+        IThrottle throttle = isRemote ? _remote : _local;
+        await using var first = await throttle.PermitAsync(Job, _clientTime);
+        Assert.Equal(PermitOutcome.Started, await first.StartAsync());
+
+        var repeat = await throttle.PermitAsync(Job, _clientTime);
+        await repeat.DisposeAsync();
+
+        Assert.Equal((8, 10), (await RemainingAsync(), await SecondsToNextAsync()));
+    }
+
+    [Theory]
+    [MemberData(nameof(PayersAndChoices))]
+    public async Task Permit_BothAreDisposed_TheIdPaysNothingAndIsFree(string payer, bool isRemote)
+    {
+        await StartAsync(payer);
+        IThrottle throttle = isRemote ? _remote : _local;
+        var first = await throttle.PermitAsync(Job, _clientTime);
+        var repeat = await throttle.PermitAsync(Job, _clientTime);
+
+        await first.DisposeAsync();
+        await repeat.DisposeAsync();
+
+        Assert.Equal((9, 0), (await RemainingAsync(), await SecondsToNextAsync()));
+        var again = await throttle.AcquireAsync(Job);
+        Assert.Equal((true, false, 8), (again.IsAllowed, again.IsRepeated, await RemainingAsync()));
+    }
+
+    /// <summary>Its caller asks again, and a repeat would get the expired instant.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Permit_HasExpired_EndsTheWholeRequest(bool isRemote)
+    {
+        await StartAsync([LimitBy.Spacing("spaced", "1s", 2), LimitBy.Credits("paid", 9, 9)]);
+        IThrottle throttle = isRemote ? _remote : _local;
+        var first = await throttle.PermitAsync(Job, _clientTime);
+        await using var repeat = await throttle.PermitAsync(Job, _clientTime);
+        _serverTime.Advance(TimeSpan.FromSeconds(5));
+
+        Assert.Equal(PermitOutcome.Expired, await first.StartAsync());
+        await first.DisposeAsync();
+
+        await using var again = await throttle.PermitAsync(Job, _clientTime);
+        Assert.Equal((PermitOutcome.Started, 8), (await again.StartAsync(), await RemainingAsync()));
+    }
+
+    private async Task StartAsync(string payer)
+    {
+        var credits = LimitBy.Credits("paid", 9, 9);
+        Rule[] payers = payer switch
+        {
+            "credits" => [credits],
+            "quota" => [LimitBy.FixedWindow("paid", 9, "1d")],
+            _ => [LimitBy.FixedWindow("allowance", 1, "1d") with { Overflow = "paid" }, credits with { OnlyByName = true }],
+        };
+        await StartAsync([LimitBy.TokenBucket("burst", 1, "1/5s"), Rate, .. payers]);
+        if (payers is [var allowance, _])
+        {
+            await _local.AcquireAsync(new ThrottleRequest([]) { Rule = allowance.Id });
+        }
+    }
+
+    private async Task StartAsync(Rule[] rules)
+    {
+        var store = new LocalRules(rules);
+        _local = new(store, new() { TimeProvider = _serverTime });
+        var secret = AccessToken.Create();
+        var tokenFile = _folder.PathOf("tokens.json");
+        await new TokenList([new("app", AccessScopes.Ask, AccessToken.HashOf(secret))]).WriteAsync(tokenFile, CancellationToken.None);
+        _server = await RemoteHarness.StartServerAsync(store, _local, tokenFile);
+        var options = RemoteHarness.OptionsOn(TimeProvider.System);
+        options.TimeProvider = _clientTime;
+        options.Token = secret;
+        _remote = new(RemoteHarness.AddressOf(_server), options);
+    }
+
+    /// <summary>Begins a call that waits for its instant.</summary>
+    /// <returns>Cancels the call.</returns>
+    private async Task<Func<Task>> BeginAsync(HttpClient client)
+    {
+        var cancellation = new CancellationTokenSource();
+        var waits = _clientTime.NextTimer();
+        var call = client.GetAsync(new Uri("http://api.test/"), cancellation.Token);
+        await waits.WaitAsync(Patience.OfTest);
+        return async () =>
+        {
+            await cancellation.CancelAsync();
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => call);
+            cancellation.Dispose();
+        };
+    }
+
+    private async Task<long> RemainingAsync() => (await _local.InspectAsync("paid", ""))!.Value.Limiter.Remaining;
+
+    private async Task<int> SecondsToNextAsync()
+    {
+        var next = await _local.PeekAsync(new ThrottleRequest([]) { Rule = Rate.Id });
+        return (int)next.RetryAfter.TotalSeconds;
+    }
+}
