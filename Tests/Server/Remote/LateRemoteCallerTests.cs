@@ -6,29 +6,24 @@ using Throttle.Core.Limiters;
 using Throttle.Core.Local;
 using Throttle.Core.Rules;
 using Throttle.Core.Time;
-using Throttle.Remote;
-using Throttle.Server;
-using Throttle.Server.Access;
 
 namespace Throttle.Tests.Server.Remote;
 
 /// <summary>A client waits a second for its permit, and stalls for longer. Meanwhile another caller takes the next permit.</summary>
 /// <remarks>Its token has only the scope <c>ask</c>.</remarks>
-public sealed class LateRemoteCallerTests : IAsyncLifetime, IDisposable
+public sealed class LateRemoteCallerTests : IAsyncLifetime
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Stall = TimeSpan.FromSeconds(3);
     private static readonly Rule Credits = LimitBy.Credits("paid", 9, 9);
     private static readonly Rule Places = LimitBy.Concurrency("places", 1, "1h");
 
-    private readonly TempFolder _folder = new();
     private readonly StallingTime _clientTime = new();
     private readonly VirtualTimeProvider _serverTime = new(new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero));
     private TimeProvider _timeOfTimeouts = TimeProvider.System;
     private LocalThrottle _local = null!;
     private WatchedThrottle _watched = null!;
-    private ThrottleServer _server = null!;
-    private RemoteThrottle _remote = null!;
+    private AskingClient _client = null!;
 
     public static TheoryData<string> Rates => ["log", "window", "bucket", "two rates"];
 
@@ -42,13 +37,9 @@ public sealed class LateRemoteCallerTests : IAsyncLifetime, IDisposable
 
     public async Task DisposeAsync()
     {
-        _remote.Dispose();
-        await _server.StopAsync();
-        await _server.DisposeAsync();
+        await _client.DisposeAsync();
         await _local.DisposeAsync();
     }
-
-    public void Dispose() => _folder.Dispose();
 
     [Theory]
     [MemberData(nameof(RatesAndIds))]
@@ -166,8 +157,8 @@ public sealed class LateRemoteCallerTests : IAsyncLifetime, IDisposable
 
         var stalled = await StallInAcquireAsync(id: null, async () =>
         {
-            await _remote.ReserveEachAsync([.. Enumerable.Repeat(large, 600)]);
-            await _remote.ReserveEachAsync([.. Enumerable.Repeat(large, 600)]);
+            await _client.Remote.ReserveEachAsync([.. Enumerable.Repeat(large, 600)]);
+            await _client.Remote.ReserveEachAsync([.. Enumerable.Repeat(large, 600)]);
         });
         await _watched.UntilAskedAsync(times: 2);
         _serverTime.Advance(Second);
@@ -218,7 +209,7 @@ public sealed class LateRemoteCallerTests : IAsyncLifetime, IDisposable
         var decision = await GoAfterASecondAsync(stalled);
 
         _serverTime.Advance((stalls * Stall) - Second);
-        await _remote.SettleAsync(decision.Hold!, cost: 0);
+        await _client.Remote.SettleAsync(decision.Hold!, cost: 0);
 
         Assert.Equal(9, await RemainingAsync(Credits));
     }
@@ -351,7 +342,7 @@ public sealed class LateRemoteCallerTests : IAsyncLifetime, IDisposable
         var timeouts = new LateTimeProvider();
         _timeOfTimeouts = timeouts;
         await StartAsync(OneASecond("bucket"), Credits);
-        var stalled = _remote.AcquireAsync(new ThrottleRequest([], MaxWait: Stall)).AsTask();
+        var stalled = _client.Remote.AcquireAsync(new ThrottleRequest([], MaxWait: Stall)).AsTask();
         await _watched.UntilAskedAsync(times: 1);
         var stallEnds = new TaskCompletionSource();
         _watched.ReturnsGoOn = stallEnds.Task;
@@ -388,7 +379,7 @@ public sealed class LateRemoteCallerTests : IAsyncLifetime, IDisposable
             _serverTime.Advance(Stall);
         };
 
-        var repeat = await _remote.AcquireAsync(request);
+        var repeat = await _client.Remote.AcquireAsync(request);
 
         Assert.Equal((true, true, 8), (repeat.IsAllowed, repeat.IsRepeated, await RemainingAsync(Credits)));
     }
@@ -421,14 +412,7 @@ public sealed class LateRemoteCallerTests : IAsyncLifetime, IDisposable
         var store = new LocalRules(rules);
         _local = new(store, new() { TimeProvider = _serverTime });
         _watched = new(_local);
-        var secret = AccessToken.Create();
-        var tokenFile = _folder.PathOf("tokens.json");
-        await new TokenList([new("app", AccessScopes.Ask, AccessToken.HashOf(secret))]).WriteAsync(tokenFile, CancellationToken.None);
-        _server = await RemoteHarness.StartServerAsync(store, _watched, tokenFile);
-        var options = RemoteHarness.OptionsOn(_timeOfTimeouts);
-        options.TimeProvider = _clientTime;
-        options.Token = secret;
-        _remote = new(RemoteHarness.AddressOf(_server), options);
+        _client = await AskingClient.StartAsync(store, _watched, _clientTime, _timeOfTimeouts);
         await TakeRateAsync();
     }
 
@@ -439,7 +423,7 @@ public sealed class LateRemoteCallerTests : IAsyncLifetime, IDisposable
         _watched.ReturnsGoOn = stallEnds.Task;
         var length = stall ?? Stall;
         var request = new ThrottleRequest([], MaxWait: length + TimeSpan.FromSeconds(27)) { Id = id };
-        var stalled = _remote.AcquireAsync(request).AsTask();
+        var stalled = _client.Remote.AcquireAsync(request).AsTask();
         await _watched.UntilAskedAsync(times: 1);
         await (beforeStall?.Invoke() ?? Task.CompletedTask);
 
@@ -473,8 +457,11 @@ public sealed class LateRemoteCallerTests : IAsyncLifetime, IDisposable
         return await stalled.WaitAsync(Patience.OfTest);
     }
 
-    private HttpClient CreateClient(ThrottleRequest request = default) =>
-        new(new ThrottleHandler(_remote, new() { TimeProvider = _clientTime, Ask = _ => request }) { InnerHandler = new OkApi() });
+    private HttpClient CreateClient(ThrottleRequest request = default)
+    {
+        var options = new ThrottleHandlerOptions { TimeProvider = _clientTime, Ask = _ => request };
+        return new(new ThrottleHandler(_client.Remote, options) { InnerHandler = new OkApi() });
+    }
 
     private async Task TakeRateAsync() => Assert.True((await _local.AcquireAsync(new ThrottleRequest([]) { Rule = "rate" })).IsAllowed);
 

@@ -3,25 +3,20 @@ using Throttle.Core;
 using Throttle.Core.Local;
 using Throttle.Core.Rules;
 using Throttle.Core.Time;
-using Throttle.Remote;
-using Throttle.Server;
-using Throttle.Server.Access;
 
 namespace Throttle.Tests.Server.Remote;
 
 /// <summary>Two calls have the same id, and share one payment. It comes back only if neither of them is made.</summary>
 /// <remarks>The client's token has only the scope <c>ask</c>.</remarks>
-public sealed class UnusedRepeatTests : IAsyncLifetime, IDisposable
+public sealed class UnusedRepeatTests : IAsyncLifetime
 {
     private static readonly ThrottleRequest Job = new([], MaxWait: TimeSpan.FromMinutes(1)) { Id = new("job") };
     private static readonly Rule Rate = LimitBy.SlidingLog("rate", 1, "10s");
 
-    private readonly TempFolder _folder = new();
     private readonly StallingTime _clientTime = new();
     private readonly VirtualTimeProvider _serverTime = new(new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero));
     private LocalThrottle _local = null!;
-    private ThrottleServer _server = null!;
-    private RemoteThrottle _remote = null!;
+    private AskingClient _client = null!;
 
     public static TheoryData<string, bool> PayersAndChoices => new()
     {
@@ -33,13 +28,9 @@ public sealed class UnusedRepeatTests : IAsyncLifetime, IDisposable
 
     public async Task DisposeAsync()
     {
-        _remote.Dispose();
-        await _server.StopAsync();
-        await _server.DisposeAsync();
+        await _client.DisposeAsync();
         await _local.DisposeAsync();
     }
-
-    public void Dispose() => _folder.Dispose();
 
     [Theory]
     [MemberData(nameof(PayersAndChoices))]
@@ -47,7 +38,7 @@ public sealed class UnusedRepeatTests : IAsyncLifetime, IDisposable
     {
         await StartAsync(payer);
         await _local.AcquireAsync(new ThrottleRequest([]) { Rule = Rate.Id });
-        var handler = new ThrottleHandler(_remote, new() { TimeProvider = _clientTime, Ask = _ => Job });
+        var handler = new ThrottleHandler(_client.Remote, new() { TimeProvider = _clientTime, Ask = _ => Job });
         using var client = new HttpClient(handler);
         var cancelFirst = await BeginAsync(client);
         var cancelRepeat = await BeginAsync(client);
@@ -64,7 +55,7 @@ public sealed class UnusedRepeatTests : IAsyncLifetime, IDisposable
     public async Task Permit_OfARepeatIsDisposed_TheStartedCallStaysCharged(string payer, bool isRemote)
     {
         await StartAsync(payer);
-        IThrottle throttle = isRemote ? _remote : _local;
+        IThrottle throttle = isRemote ? _client.Remote : _local;
         await using var first = await throttle.PermitAsync(Job, _clientTime);
         Assert.Equal(PermitOutcome.Started, await first.StartAsync());
 
@@ -79,7 +70,7 @@ public sealed class UnusedRepeatTests : IAsyncLifetime, IDisposable
     public async Task Permit_BothAreDisposed_TheIdPaysNothingAndIsFree(string payer, bool isRemote)
     {
         await StartAsync(payer);
-        IThrottle throttle = isRemote ? _remote : _local;
+        IThrottle throttle = isRemote ? _client.Remote : _local;
         var first = await throttle.PermitAsync(Job, _clientTime);
         var repeat = await throttle.PermitAsync(Job, _clientTime);
 
@@ -98,7 +89,7 @@ public sealed class UnusedRepeatTests : IAsyncLifetime, IDisposable
     public async Task Permit_HasExpired_EndsTheWholeRequest(bool isRemote)
     {
         await StartAsync([LimitBy.Spacing("spaced", "1s", 2), LimitBy.Credits("paid", 9, 9)]);
-        IThrottle throttle = isRemote ? _remote : _local;
+        IThrottle throttle = isRemote ? _client.Remote : _local;
         var first = await throttle.PermitAsync(Job, _clientTime);
         await using var repeat = await throttle.PermitAsync(Job, _clientTime);
         _serverTime.Advance(TimeSpan.FromSeconds(5));
@@ -130,14 +121,7 @@ public sealed class UnusedRepeatTests : IAsyncLifetime, IDisposable
     {
         var store = new LocalRules(rules);
         _local = new(store, new() { TimeProvider = _serverTime });
-        var secret = AccessToken.Create();
-        var tokenFile = _folder.PathOf("tokens.json");
-        await new TokenList([new("app", AccessScopes.Ask, AccessToken.HashOf(secret))]).WriteAsync(tokenFile, CancellationToken.None);
-        _server = await RemoteHarness.StartServerAsync(store, _local, tokenFile);
-        var options = RemoteHarness.OptionsOn(TimeProvider.System);
-        options.TimeProvider = _clientTime;
-        options.Token = secret;
-        _remote = new(RemoteHarness.AddressOf(_server), options);
+        _client = await AskingClient.StartAsync(store, _local, _clientTime, TimeProvider.System);
     }
 
     /// <summary>Begins a call that waits for its instant.</summary>
