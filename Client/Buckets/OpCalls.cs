@@ -99,7 +99,8 @@ internal sealed class OpCalls(ClusterRules rules, GrainCalls calls, PendingRetur
     }
 
     /// <summary>
-    /// A silo of 0.4.0 reserves its own next instant, which may be earlier, takes overdue permits back in full, and cancels all calls of an id.
+    /// A silo of 0.4.0 reserves its own next instant, which may be earlier, and takes overdue permits back in full. It cannot
+    /// cancel one call of an id, so it cancels all.
     /// </summary>
     /// <returns>Null if that release reads the operation as it is.</returns>
     private static OpWire? OlderFormOf(object op) => op switch

@@ -30,7 +30,7 @@ public sealed record SettleOp(Guid Id, long? Units = null, long? Price = null) :
     /// <summary>Whether the caller cancels because it has missed its instant; see <see cref="ReturnOp.IsOverdue"/>.</summary>
     internal bool IsOverdue { get; init; }
 
-    /// <summary>The only call that a cancellation is for, so that the request stays for its other calls; null for all of them.</summary>
+    /// <summary>The call to cancel. The request stays while another call has it. Null cancels all calls.</summary>
     internal long? UnusedCall { get; init; }
 
     /// <inheritdoc/>
