@@ -81,8 +81,7 @@ public sealed class CallPermit : IAsyncDisposable
 
     /// <summary>
     /// Returns the permit if the call was not made: because the permit was not started, has expired, or could not be started. If
-    /// the throttle does not take it back, it stays taken, and nothing is thrown. Other calls with the same id keep their payment, unless
-    /// the permit has expired.
+    /// the throttle does not take it back, it stays taken, and nothing is thrown. Other calls with the same id keep their payment.
     /// </summary>
     public async ValueTask DisposeAsync()
     {
@@ -140,11 +139,14 @@ public sealed class CallPermit : IAsyncDisposable
         return answer.IsCompleted ? await answer.ConfigureAwait(false) : StartDecision.Free;
     }
 
-    /// <summary>After an expiry, the whole request ends. Otherwise a repeat would get the expired instant again.</summary>
     private async Task ReturnAsync()
     {
-        var leavesOtherCalls = MayShareId && Outcome != PermitOutcome.Expired;
-        await _throttle.ReturnAsync(leavesOtherCalls ? Decision.AsUnseen() : Decision).ConfigureAwait(false);
+        if (MayShareId && Outcome == PermitOutcome.Expired)
+        {
+            await new OverdueHolds(_throttle, _time).LeaveInstantAsync(Decision).ConfigureAwait(false);
+        }
+
+        await _throttle.ReturnAsync(MayShareId ? Decision.AsUnseen() : Decision).ConfigureAwait(false);
     }
 
     private void End(StartDecision begin, long asked)

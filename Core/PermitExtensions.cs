@@ -36,8 +36,8 @@ public static class PermitExtensions
         this IThrottle throttle, ThrottleRequest request, TimeProvider? time = null, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(throttle);
-        var decision = await throttle.AcquireAsync(IRemoteThrottle.Returnable(throttle, request), cancellationToken).ConfigureAwait(false);
         time ??= Decorators.Find<IClockedThrottle>(throttle)?.Time ?? TimeProvider.System;
-        return new(throttle, decision, time) { MayShareId = request.Id is not null };
+        var permits = new PermitRequests(throttle, new(time));
+        return await permits.AcquireAsync(request, cancellationToken).ConfigureAwait(false);
     }
 }

@@ -37,13 +37,6 @@ internal sealed class RemoteWait(IThrottle throttle, MonotonicClock clock)
         return true;
     }
 
-    /// <summary>Reserves a permit. Its caller must wait for the delay of its decision.</summary>
-    public async ValueTask<CallPermit> ReserveAsync(ThrottleRequest request, CancellationToken cancellationToken)
-    {
-        var decision = await throttle.ReserveAsync(IRemoteThrottle.Returnable(throttle, request), cancellationToken).ConfigureAwait(false);
-        return new(throttle, decision, clock.Time) { MayShareId = request.Id is not null };
-    }
-
     /// <summary>Waits for the delay of a permit.</summary>
     /// <returns>False if the process has stalled so long that the call must ask again.</returns>
     public async ValueTask<bool> ForInstantAsync(ThrottleRequest request, CallPermit permit, CancellationToken cancellationToken)

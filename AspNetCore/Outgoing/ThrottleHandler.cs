@@ -28,6 +28,7 @@ public sealed class ThrottleHandler : DelegatingHandler
     private readonly ThrottleHandlerOptions _options;
     private readonly Holds _holds;
     private readonly MonotonicClock _clock;
+    private readonly PermitRequests _permits;
     private readonly RemoteWait? _remote;
 
     /// <summary>A handler that shares nothing with other handlers.</summary>
@@ -44,6 +45,7 @@ public sealed class ThrottleHandler : DelegatingHandler
         ArgumentNullException.ThrowIfNull(throttle);
         (_throttle, _options, _holds) = (throttle, options.Checked(), holds);
         _clock = new(_options.TimeProvider);
+        _permits = new(throttle, _clock);
         _remote = IRemoteThrottle.IsRemote(throttle) ? new(throttle, _clock) : null;
     }
 
@@ -93,7 +95,7 @@ public sealed class ThrottleHandler : DelegatingHandler
             return null;
         }
 
-        var asking = _remote?.ReserveAsync(asked, cancellationToken) ?? _throttle.PermitAsync(asked, _options.TimeProvider, cancellationToken);
+        var asking = _remote is null ? _permits.AcquireAsync(asked, cancellationToken) : _permits.ReserveAsync(asked, cancellationToken);
         await using var permit = await asking.ConfigureAwait(false);
         Directions?.NoteOutgoing(asked.Rule, permit.Decision);
         if (!permit.Decision.IsAllowed)

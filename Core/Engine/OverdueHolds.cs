@@ -26,6 +26,20 @@ internal sealed class OverdueHolds(IThrottle throttle, TimeProvider time)
         return hasPaid || wouldEnd ? TryCancelAsync(decision, keepsItsId: true, canRepeat) : new(false);
     }
 
+    /// <summary>Frees the id under the rates, so that a repeat gets a new instant. A quota keeps an id that another call has.</summary>
+    public async Task LeaveInstantAsync(Decision decision)
+    {
+        var timed = decision.Rules.Where(Lateness.IsTimed).Select(answer => answer.Rule.BucketsId).ToList();
+        try
+        {
+            await TryReturnAsync(decision, timed.Contains).ConfigureAwait(false);
+        }
+        catch (FailureException)
+        {
+            // A repeat that gets the old instant expires too, and tries again.
+        }
+    }
+
     /// <summary>Returns quotas and credits first, so that a call which stays charged still has its other permits.</summary>
     /// <param name="decision">The decision of the call.</param>
     /// <param name="keepsItsId">Whether the call would ask again with the same id.</param>

@@ -466,10 +466,4 @@ public sealed class LateRemoteCallerTests : IAsyncLifetime
     private async Task TakeRateAsync() => Assert.True((await _local.AcquireAsync(new ThrottleRequest([]) { Rule = "rate" })).IsAllowed);
 
     private async Task<long> RemainingAsync(Rule rule) => (await _local.InspectAsync(rule.Id, ""))!.Value.Limiter.Remaining;
-
-    private sealed class OkApi : HttpMessageHandler
-    {
-        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) =>
-            Task.FromResult(new HttpResponseMessage(HttpStatusCode.OK));
-    }
 }

@@ -82,46 +82,12 @@ public sealed class UnusedRepeatTests : IAsyncLifetime
         Assert.Equal((true, false, 8), (again.IsAllowed, again.IsRepeated, await RemainingAsync()));
     }
 
-    /// <summary>Its caller asks again, and a repeat would get the expired instant.</summary>
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Permit_HasExpired_EndsTheWholeRequest(bool isRemote)
-    {
-        await StartAsync([LimitBy.Spacing("spaced", "1s", 2), LimitBy.Credits("paid", 9, 9)]);
-        IThrottle throttle = isRemote ? _client.Remote : _local;
-        var first = await throttle.PermitAsync(Job, _clientTime);
-        await using var repeat = await throttle.PermitAsync(Job, _clientTime);
-        _serverTime.Advance(TimeSpan.FromSeconds(5));
-
-        Assert.Equal(PermitOutcome.Expired, await first.StartAsync());
-        await first.DisposeAsync();
-
-        await using var again = await throttle.PermitAsync(Job, _clientTime);
-        Assert.Equal((PermitOutcome.Started, 8), (await again.StartAsync(), await RemainingAsync()));
-    }
-
     private async Task StartAsync(string payer)
     {
-        var credits = LimitBy.Credits("paid", 9, 9);
-        Rule[] payers = payer switch
-        {
-            "credits" => [credits],
-            "quota" => [LimitBy.FixedWindow("paid", 9, "1d")],
-            _ => [LimitBy.FixedWindow("allowance", 1, "1d") with { Overflow = "paid" }, credits with { OnlyByName = true }],
-        };
-        await StartAsync([LimitBy.TokenBucket("burst", 1, "1/5s"), Rate, .. payers]);
-        if (payers is [var allowance, _])
-        {
-            await _local.AcquireAsync(new ThrottleRequest([]) { Rule = allowance.Id });
-        }
-    }
-
-    private async Task StartAsync(Rule[] rules)
-    {
-        var store = new LocalRules(rules);
+        var store = new LocalRules([LimitBy.TokenBucket("burst", 1, "1/5s"), Rate, .. Payers.Of(payer)]);
         _local = new(store, new() { TimeProvider = _serverTime });
         _client = await AskingClient.StartAsync(store, _local, _clientTime, TimeProvider.System);
+        await Payers.SpendAllowanceAsync(_local, payer);
     }
 
     /// <summary>Begins a call that waits for its instant.</summary>

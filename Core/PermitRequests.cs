@@ -1,0 +1,80 @@
+using Throttle.Core.Buckets;
+using Throttle.Core.Rules;
+using Throttle.Core.Time;
+
+namespace Throttle.Core;
+
+/// <summary>Asks for the permits of single calls. A throttle allows a repeat even in a pause, but its call must wait.</summary>
+internal sealed class PermitRequests(IThrottle throttle, MonotonicClock clock)
+{
+    /// <summary>Waits for a permit.</summary>
+    public ValueTask<CallPermit> AcquireAsync(ThrottleRequest request, CancellationToken cancellationToken) =>
+        AskAsync(request, throttle.AcquireAsync, cancellationToken);
+
+    /// <summary>Reserves a permit. Its caller must wait for the delay of its decision.</summary>
+    public ValueTask<CallPermit> ReserveAsync(ThrottleRequest request, CancellationToken cancellationToken) =>
+        AskAsync(request, throttle.ReserveAsync, cancellationToken);
+
+    private async ValueTask<CallPermit> AskAsync(
+        ThrottleRequest request, Func<ThrottleRequest, CancellationToken, ValueTask<Decision>> ask, CancellationToken cancellationToken)
+    {
+        var deadline = Ticks.Add(clock.Now, request.MaxWait.Ticks);
+        while (true)
+        {
+            var decision = await ask(IRemoteThrottle.Returnable(throttle, request), cancellationToken).ConfigureAwait(false);
+            var permit = new CallPermit(throttle, decision, clock.Time) { MayShareId = request.Id is not null };
+            var isReplay = permit.MayShareId && decision is { IsAllowed: true, IsRepeated: true, Delay.Ticks: 0 };
+            var pause = isReplay ? await ReturnIfPausedAsync(request, permit, cancellationToken).ConfigureAwait(false) : null;
+            if (pause is null)
+            {
+                return permit;
+            }
+
+            var endsAt = Ticks.Add(clock.Now, pause.RetryAfter.Ticks);
+            if (endsAt > deadline)
+            {
+                return new(throttle, pause, clock.Time);
+            }
+
+            await GrantedWait.UntilAsync(clock.Time, clock, endsAt, cancellationToken).ConfigureAwait(false);
+            request = request with { MaxWait = Ticks.ToTimeSpan(Math.Max(0, deadline - clock.Now)) };
+        }
+    }
+
+    /// <returns>The refusal of the longest pause; null if the permit may be used.</returns>
+    private async Task<Decision?> ReturnIfPausedAsync(ThrottleRequest request, CallPermit permit, CancellationToken cancellationToken)
+    {
+        var mayStart = false;
+        try
+        {
+            var enforced = permit.Decision.Rules.Where(answer => answer.Rule.Mode == RuleMode.Enforce);
+            var reads = enforced.Select(answer => FindPauseAsync(request, answer.Rule, cancellationToken));
+            var pauses = await Task.WhenAll(reads).ConfigureAwait(false);
+            var longest = pauses.OfType<Decision>().MaxBy(pause => pause.RetryAfter);
+            mayStart = longest is null;
+            return longest;
+        }
+        finally
+        {
+            if (!mayStart)
+            {
+                await permit.DisposeAsync().ConfigureAwait(false);
+            }
+        }
+    }
+
+    /// <summary>Asks one rule, because a read for the whole request leaves out the rules of all hosts.</summary>
+    private async Task<Decision?> FindPauseAsync(ThrottleRequest request, Rule rule, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var read = await throttle.PauseAsync(request with { Rule = rule.Id }, TimeSpan.Zero, cancellationToken).ConfigureAwait(false);
+            return read is { IsAllowed: false, Error: null, RetryAfter.Ticks: > 0 } ? read : null;
+        }
+        catch (Exception e) when (e is NotSupportedException or UnknownRuleException)
+        {
+            // The throttle cannot pause, or the rule was removed just now.
+            return null;
+        }
+    }
+}
