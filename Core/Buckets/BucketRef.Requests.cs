@@ -24,6 +24,13 @@ public ref partial struct BucketRef<TState>
             return new(kept, 0, Peek(0)) { IsPassedOn = request.IsPassedOn };
         }
 
+        if (op.IsOverdue && request.State == RequestState.Settled && _shared.Spec is SpacingSpec)
+        {
+            // No call can start on that slot any more, so a repeat needs a new one.
+            request = request with { State = RequestState.Cancelled, Settlement = default };
+            Remember(request);
+        }
+
         return Settle(request, op);
     }
 

@@ -75,6 +75,34 @@ public sealed class ExpiredRepeatTests : IAsyncLifetime
 
     [Theory]
     [MemberData(nameof(PayersAndThrottles))]
+    public async Task Permit_ExpiresAfterTheFirstCallIsSettled_StaysPaidAndGetsANewPlace(string payer, bool isRemote)
+    {
+        var throttle = await StartAsync(payer, isRemote, Spaced);
+        await using var first = await throttle.PermitAsync(Job, _clientTime);
+        await first.StartAsync();
+        await throttle.SettleAsync(first.Decision.Hold!);
+        await LetAnotherCallGoAsync();
+        _serverTime.Advance(TimeSpan.FromSeconds(2));
+
+        Assert.Equal(PermitOutcome.Expired, await CallAsync(throttle, Job));
+        Assert.Equal((PermitOutcome.Started, 8), (await CallAsync(throttle, Job), await RemainingAsync()));
+    }
+
+    [Theory]
+    [MemberData(nameof(PayersAndThrottles))]
+    public async Task Permit_WasDisposedAfterItsPlace_TheIdGetsANewPlace(string payer, bool isRemote)
+    {
+        var throttle = await StartAsync(payer, isRemote, Spaced);
+        var unused = await throttle.PermitAsync(Job, _clientTime);
+        await LetAnotherCallGoAsync();
+        await unused.DisposeAsync();
+        _serverTime.Advance(TimeSpan.FromSeconds(2));
+
+        Assert.Equal((PermitOutcome.Started, 8), (await CallAsync(throttle, Job), await RemainingAsync()));
+    }
+
+    [Theory]
+    [MemberData(nameof(PayersAndThrottles))]
     public async Task Handler_RetryFindsNoPlace_IsRefusedAndStaysPaid(string payer, bool isRemote)
     {
         var throttle = await StartAsync(payer, isRemote, Spaced);
