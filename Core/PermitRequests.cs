@@ -15,6 +15,17 @@ internal sealed class PermitRequests(IThrottle throttle, MonotonicClock clock)
     public ValueTask<CallPermit> ReserveAsync(ThrottleRequest request, CancellationToken cancellationToken) =>
         AskAsync(request, throttle.ReserveAsync, cancellationToken);
 
+    /// <summary>Waits until a request may be asked. Its id stays known meanwhile, so that a repeat pays nothing.</summary>
+    public async Task WaitToAskAsync(ThrottleRequest request, long endsAt, CancellationToken cancellationToken)
+    {
+        if (request.Id is not null)
+        {
+            await throttle.PeekAsync(request.KeepingId(endsAt - clock.Now), cancellationToken).ConfigureAwait(false);
+        }
+
+        await GrantedWait.UntilAsync(clock.Time, clock, endsAt, cancellationToken).ConfigureAwait(false);
+    }
+
     private async ValueTask<CallPermit> AskAsync(
         ThrottleRequest request, Func<ThrottleRequest, CancellationToken, ValueTask<Decision>> ask, CancellationToken cancellationToken)
     {
@@ -36,7 +47,7 @@ internal sealed class PermitRequests(IThrottle throttle, MonotonicClock clock)
                 return new(throttle, pause, clock.Time);
             }
 
-            await GrantedWait.UntilAsync(clock.Time, clock, endsAt, cancellationToken).ConfigureAwait(false);
+            await WaitToAskAsync(request, endsAt, cancellationToken).ConfigureAwait(false);
             request = request with { MaxWait = Ticks.ToTimeSpan(Math.Max(0, deadline - clock.Now)) };
         }
     }

@@ -54,6 +54,9 @@ public readonly record struct ThrottleRequest(Attributes Attributes, long Cost =
     /// <inheritdoc cref="RequestExtras.MissedAt"/>
     internal long MissedAt => Extras?.MissedAt ?? 0;
 
+    /// <inheritdoc cref="RequestExtras.KeepTicks"/>
+    internal long KeepTicks => Extras?.KeepTicks ?? 0;
+
     /// <summary>Returns a request for the buckets of several, all or none. The first one gives the wait and the id.</summary>
     internal static ThrottleRequest AllOf(ThrottleRequest[] parts) => parts is [var only]
         ? only
@@ -69,6 +72,10 @@ public readonly record struct ThrottleRequest(Attributes Attributes, long Cost =
     /// <summary>Returns the request of a late caller that asks again. Without an id, it cannot get the same instant anyway.</summary>
     internal ThrottleRequest AfterMissing(long instant) =>
         Id is null ? this : this with { Extras = (Extras ?? RequestExtras.None) with { MissedAt = instant } };
+
+    /// <summary>Returns the peek of a caller that will wait before it asks.</summary>
+    internal ThrottleRequest KeepingId(long waitTicks) =>
+        Id is null ? this : this with { Extras = (Extras ?? RequestExtras.None) with { KeepTicks = waitTicks } };
 
     /// <summary>Returns this request without its <see cref="Others"/>, and then each of them.</summary>
     internal ThrottleRequest[] Split()

@@ -102,7 +102,7 @@ public sealed partial class RemoteThrottle : IThrottle, IRemoteThrottle, IDispos
 
     /// <inheritdoc/>
     public ValueTask<Decision> PeekAsync(ThrottleRequest request, CancellationToken cancellationToken = default) =>
-        AskAsync(request with { Id = null }, new() { Peek = true }, kept: null, cancellationToken);
+        AskAsync(request.KeepTicks > 0 ? request : request with { Id = null }, new() { Peek = true }, kept: null, cancellationToken);
 
     /// <inheritdoc/>
     /// <remarks>At most 1,000 requests.</remarks>

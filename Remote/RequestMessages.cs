@@ -38,6 +38,7 @@ internal static class RequestMessages
             (message.Id, message.IdLifetime, message.ReturnAtEnd) = (id.Text, MessageTime.Write(id.Lifetime) ?? new(), id.OnExpiry == OnExpiry.Return);
             message.Hold = id.IsHold;
             message.MissedAt = request.MissedAt == 0 ? null : MessageTime.Write(new DateTimeOffset(request.MissedAt, TimeSpan.Zero));
+            message.KeepId = MessageTime.Write(TimeSpan.FromTicks(request.KeepTicks));
         }
 
         return message;

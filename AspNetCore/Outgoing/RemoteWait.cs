@@ -9,7 +9,7 @@ namespace Throttle.AspNetCore.Outgoing;
 /// Waits for the permits of a server in this process. A call that waited in the server would delay its stop, and would fail open into the pause if
 /// the server went away.
 /// </summary>
-internal sealed class RemoteWait(IThrottle throttle, MonotonicClock clock)
+internal sealed class RemoteWait(IThrottle throttle, MonotonicClock clock, PermitRequests permits)
 {
     private readonly LateDecisions _late = new(clock);
     private readonly OverdueHolds _holds = new(throttle, clock.Time);
@@ -33,7 +33,8 @@ internal sealed class RemoteWait(IThrottle throttle, MonotonicClock clock)
             return false;
         }
 
-        await ForAsync(pause.RetryAfter < next.RetryAfter ? pause.RetryAfter : next.RetryAfter, cancellationToken).ConfigureAwait(false);
+        var waitTicks = Math.Min(pause.RetryAfter.Ticks, next.RetryAfter.Ticks);
+        await permits.WaitToAskAsync(request, Ticks.Add(clock.Now, waitTicks), cancellationToken).ConfigureAwait(false);
         return true;
     }
 

@@ -3,7 +3,6 @@ using System.Net.Http.Headers;
 using Microsoft.Extensions.Logging;
 using Throttle.AspNetCore.Answers;
 using Throttle.Core;
-using Throttle.Core.Buckets;
 using Throttle.Core.Failures;
 using Throttle.Core.Time;
 
@@ -46,7 +45,7 @@ public sealed class ThrottleHandler : DelegatingHandler
         (_throttle, _options, _holds) = (throttle, options.Checked(), holds);
         _clock = new(_options.TimeProvider);
         _permits = new(throttle, _clock);
-        _remote = IRemoteThrottle.IsRemote(throttle) ? new(throttle, _clock) : null;
+        _remote = IRemoteThrottle.IsRemote(throttle) ? new(throttle, _clock, _permits) : null;
     }
 
     /// <summary>The warnings of a client, and their log; null for a handler that was made by hand.</summary>
@@ -68,7 +67,7 @@ public sealed class ThrottleHandler : DelegatingHandler
         var deadline = Ticks.Add(_clock.Now, _options.MaxWait.Ticks);
         while (true)
         {
-            if (await WaitForHoldAsync(api, deadline, cancellationToken).ConfigureAwait(false) is > 0 and var left)
+            if (await WaitForHoldAsync(api, asked, deadline, cancellationToken).ConfigureAwait(false) is > 0 and var left)
             {
                 return Refuse(request, new ApiProblem(
                     (int)HttpStatusCode.TooManyRequests, "held-back", "The API refused earlier calls, and wants no calls for longer than this call may wait.")
@@ -151,7 +150,7 @@ public sealed class ThrottleHandler : DelegatingHandler
 
     /// <summary>Waits until the API may be called again.</summary>
     /// <returns>Zero when the API may be called; otherwise the remaining time, which is longer than the caller waits.</returns>
-    private async ValueTask<long> WaitForHoldAsync(string api, long deadline, CancellationToken cancellationToken)
+    private async ValueTask<long> WaitForHoldAsync(string api, ThrottleRequest asked, long deadline, CancellationToken cancellationToken)
     {
         // The time may have been extended during the wait.
         while (_clock.Now is var now && HoldOf(api, now) is > 0 and var left)
@@ -161,7 +160,7 @@ public sealed class ThrottleHandler : DelegatingHandler
                 return left;
             }
 
-            await GrantedWait.UntilAsync(_options.TimeProvider, _clock, Ticks.Add(now, left), cancellationToken).ConfigureAwait(false);
+            await _permits.WaitToAskAsync(asked, Ticks.Add(now, left), cancellationToken).ConfigureAwait(false);
         }
 
         return 0;

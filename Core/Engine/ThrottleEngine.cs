@@ -107,6 +107,12 @@ public sealed partial class ThrottleEngine : IThrottle
             cancellationToken.ThrowIfCancellationRequested();
             var all = new BucketRequests(calls, BucketRequests.One) { MaxWaitTicks = request.MaxWait.Ticks, AskedAt = _clock.Now };
             all = OverflowChains.AreNeeded(calls) ? WithChains(all, request, formerPayers: null) : all;
+            if (request.KeepTicks > 0)
+            {
+                using var keeper = new IdKeeper(_buckets, _clock, all with { Once = new(_buckets, RequestNote.Of(request)) });
+                keeper.KeepDuring(Math.Min(request.KeepTicks, Pause.LongestTicks));
+            }
+
             var shown = await _enforcement.PeekAsync(all, cancellationToken).ConfigureAwait(false);
             if (_decisions.Combine(request, shown, all.Chains) is { } decision)
             {

@@ -50,6 +50,7 @@ internal sealed class RemoteRequests(IRules rules)
             asked = asked.AfterMissing(MessageTime.Read(missedAt).UtcTicks);
         }
 
+        asked = request.KeepId is null ? asked : asked.KeepingId(MessageTime.Read(request.KeepId).Ticks);
         if (asked.Key is { } key)
         {
             KeyLength.Check(key, $"{path}key");
