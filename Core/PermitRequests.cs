@@ -1,4 +1,6 @@
 using Throttle.Core.Buckets;
+using Throttle.Core.Engine;
+using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
 using Throttle.Core.Time;
 
@@ -32,9 +34,8 @@ internal sealed class PermitRequests(IThrottle throttle, MonotonicClock clock)
         var deadline = Ticks.Add(clock.Now, request.MaxWait.Ticks);
         while (true)
         {
-            var decision = await ask(IRemoteThrottle.Returnable(throttle, request), cancellationToken).ConfigureAwait(false);
-            var permit = new CallPermit(throttle, decision, clock.Time) { MayShareId = request.Id is not null };
-            var isReplay = permit.MayShareId && decision is { IsAllowed: true, IsRepeated: true, Delay.Ticks: 0 };
+            var permit = await AskForUnusedSlotAsync(request, ask, cancellationToken).ConfigureAwait(false);
+            var isReplay = permit is { MayShareId: true, Decision: { IsAllowed: true, IsRepeated: true, Delay.Ticks: 0 } };
             var pause = isReplay ? await ReturnIfPausedAsync(request, permit, cancellationToken).ConfigureAwait(false) : null;
             if (pause is null)
             {
@@ -51,6 +52,29 @@ internal sealed class PermitRequests(IThrottle throttle, MonotonicClock clock)
             request = request with { MaxWait = Ticks.ToTimeSpan(Math.Max(0, deadline - clock.Now)) };
         }
     }
+
+    /// <summary>Asks again if a repeat has got a past slot. Its call would go too soon, or jump the line and delay all others.</summary>
+    private async ValueTask<CallPermit> AskForUnusedSlotAsync(
+        ThrottleRequest request, Func<ThrottleRequest, CancellationToken, ValueTask<Decision>> ask, CancellationToken cancellationToken)
+    {
+        var askedAt = clock.Now;
+        var decision = await ask(IRemoteThrottle.Returnable(throttle, request), cancellationToken).ConfigureAwait(false);
+        var permit = new CallPermit(throttle, decision, clock.Time) { MayShareId = request.Id is not null };
+        var isRepeat = permit.MayShareId && decision is { IsAllowed: true, IsRepeated: true };
+        if (!isRepeat || !decision.Rules.Any(answer => HasSlotBefore(answer, askedAt)))
+        {
+            return permit;
+        }
+
+        permit.MarkExpired();
+        await permit.DisposeAsync().ConfigureAwait(false);
+        var left = Ticks.ToTimeSpan(Math.Max(0, Ticks.Add(askedAt, request.MaxWait.Ticks) - clock.Now));
+        decision = await ask(request with { MaxWait = left }, cancellationToken).ConfigureAwait(false);
+        return new(throttle, decision, clock.Time) { MayShareId = true };
+    }
+
+    private static bool HasSlotBefore(RuleDecision answer, long instant) =>
+        Lateness.IsTimed(answer) && answer.Rule.Limit is SpacingSpec && answer.Limiter.Grant.ValidAt < instant;
 
     /// <returns>The refusal of the longest pause; null if the permit may be used.</returns>
     private async Task<Decision?> ReturnIfPausedAsync(ThrottleRequest request, CallPermit permit, CancellationToken cancellationToken)
