@@ -58,7 +58,10 @@ internal static class RequestMessages
     public static Wire.Granted Write(Decision decision)
     {
         var message = new Wire.Granted { At = MessageTime.Write(decision.At) };
-        message.Rules.Add(decision.Rules.Where(answer => answer.Limiter.Grant.Permits > 0).Select(answer => RuleMessages.Write(answer, withGrant: true)));
+
+        // A rule whose overflow has paid has no permits, but its pause still stops the call.
+        var granting = decision.Rules.Where(answer => answer.Limiter.Grant.Permits > 0 || answer.PaidBy is not null);
+        message.Rules.Add(granting.Select(answer => RuleMessages.Write(answer, withGrant: true)));
         return message;
     }
 }

@@ -97,7 +97,8 @@ internal sealed class RemoteRequests(IRules rules)
 
             // This time tells the bucket whether the permits came from its balance or from its quota. A client may have left the field out.
             var resetAfter = one.ResetAfter is null && terms.Limit is not CreditsSpec ? 0 : Math.Max(0, MessageTime.ReadEnd(one.ResetAfter));
-            answers.Add(new(terms, one.Key, LimiterDecision.Allowed(0, 0, 0, resetAfter, RuleMessages.Read(one.Grant))));
+            var limiter = LimiterDecision.Allowed(0, 0, 0, resetAfter, RuleMessages.Read(one.Grant));
+            answers.Add(new(terms, one.Key, limiter) { PaidBy = one.PaidBy.Length > 0 ? one.PaidBy : null });
         }
 
         return Decision.Of(default, answers, -1, isAllowed: true, TimeSpan.Zero, InstantOf(granted.At) ?? throw Missing("granted.at"));

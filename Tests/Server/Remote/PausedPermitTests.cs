@@ -88,6 +88,21 @@ public sealed class PausedPermitTests
         Assert.Equal((HttpStatusCode.OK, 8), (status, await rig.RemainingAsync()));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Permit_PaidByAnOverflowOfAPausedRule_Expires(bool isRemote)
+    {
+        await using var rig = await PermitRig.StartAsync("overflow", isRemote);
+        var permit = await rig.PermitAsync(new([]));
+        await rig.Local.PauseAsync(new([]) { Rule = "allowance" }, Pause);
+
+        Assert.Equal(PermitOutcome.Expired, await permit.StartAsync());
+
+        await permit.DisposeAsync();
+        Assert.Equal(9, await rig.RemainingAsync());
+    }
+
     private sealed class RefusingOnceApi : HttpMessageHandler
     {
         private bool _hasRefused;
