@@ -82,6 +82,7 @@ public sealed class CallPermit : IAsyncDisposable
     /// <summary>
     /// Returns the permit if the call was not made: because the permit was not started, has expired, or could not be started. If
     /// the throttle does not take it back, it stays taken, and nothing is thrown. Other calls with the same id keep their payment.
+    /// After a start, only the places of <c>concurrency</c> rules become free.
     /// </summary>
     public async ValueTask DisposeAsync()
     {
@@ -90,6 +91,11 @@ public sealed class CallPermit : IAsyncDisposable
             _isDisposed = true;
             Outcome = Outcome == PermitOutcome.Granted ? PermitOutcome.Returned : Outcome;
             await ReturnAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+        else if (!_isDisposed && Outcome == PermitOutcome.Started && Decision.Lease is { } lease)
+        {
+            _isDisposed = true;
+            await EndLeaseAsync(lease).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         await _telling.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -113,6 +119,9 @@ public sealed class CallPermit : IAsyncDisposable
         _isDisposed = true;
         Outcome = PermitOutcome.Returned;
     }
+
+    /// <summary>Leaves the lease of a started call to the caller, so that disposing does not end it.</summary>
+    internal void HandOverLease() => _isDisposed = true;
 
     /// <summary>Tells that the caller will ask again, and not start this permit.</summary>
     internal void MarkExpired() => Outcome = PermitOutcome.Expired;
@@ -148,6 +157,8 @@ public sealed class CallPermit : IAsyncDisposable
 
         await _throttle.ReturnAsync(MayShareId ? Decision.AsUnseen() : Decision).ConfigureAwait(false);
     }
+
+    private async Task EndLeaseAsync(string lease) => await _throttle.EndLeaseAsync(lease, CancellationToken.None).ConfigureAwait(false);
 
     private void End(StartDecision begin, long asked)
     {

@@ -138,6 +138,7 @@ public sealed class ThrottleHandler : DelegatingHandler
         switch (await permit.StartFreshAsync(cancellationToken).ConfigureAwait(false))
         {
             case PermitOutcome.Started:
+                permit.HandOverLease();
                 var answer = await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
                 await HeedAsync(answer, api, asked, cancellationToken).ConfigureAwait(false);
                 return answer;
