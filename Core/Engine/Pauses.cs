@@ -69,17 +69,31 @@ internal sealed class Pauses(IBuckets buckets, MonotonicClock clock)
 
     private static bool DependsOnHost(Rule rule) => rule.Key.Any(part => part.Attribute == Host) || rule.Match.Any(condition => condition.Attribute == Host);
 
+    /// <summary>A paused concurrency rule names the end of a lease, but its holder may free the place at any time.</summary>
+    private static long LeastWaitOf(in BucketCall call, in LimiterDecision refusal) => refusal switch
+    {
+        { NeverFits: true } => Ticks.Never,
+        { IsPaused: true } when call.IsLeased => 0,
+        _ => refusal.RetryAfterTicks,
+    };
+
     /// <summary>A lockout or a full queue also refuses callers that could wait. A pause that has ended just now is known by its time having come.</summary>
     private async ValueTask<bool> WaitIfPausedAsync(BucketRequests request, List<int> refusing, CancellationToken cancellationToken)
     {
         var now = clock.Now;
-        var retryAfter = refusing.Max(i => request.Answers[i].Value is { NeverFits: false } refusal ? refusal.RetryAfterTicks : Ticks.Never);
-        if (retryAfter == Ticks.Never || retryAfter > Ticks.Add(request.AskedAt, request.MaxWaitTicks) - now)
+        var longestWait = Ticks.Add(request.AskedAt, request.MaxWaitTicks) - now;
+        var retryAfter = refusing.Max(i => LeastWaitOf(request.Calls[i], request.Answers[i].Value));
+        if (retryAfter == Ticks.Never || retryAfter > longestWait)
         {
             return false;
         }
 
         var left = await ReadAsync(refusing.Select(i => request.Calls[i]), cancellationToken).ConfigureAwait(false);
+        if (left > longestWait)
+        {
+            return false;
+        }
+
         if (left > 0)
         {
             request.Once?.Keeper?.KeepDuring(left);
