@@ -69,11 +69,11 @@ internal sealed class Pauses(IBuckets buckets, MonotonicClock clock)
 
     private static bool DependsOnHost(Rule rule) => rule.Key.Any(part => part.Attribute == Host) || rule.Match.Any(condition => condition.Attribute == Host);
 
-    /// <summary>A paused concurrency rule names the end of a lease, but its holder may free the place at any time.</summary>
-    private static long LeastWaitOf(in BucketCall call, in LimiterDecision refusal) => refusal switch
+    /// <summary>A full concurrency rule names the end of a lease, but its holder may free the place during the pause.</summary>
+    private static long LeastWaitOf(in BucketCall call, in LimiterDecision refusal, bool isPaused) => refusal switch
     {
         { NeverFits: true } => Ticks.Never,
-        { IsPaused: true } when call.IsLeased => 0,
+        _ when isPaused && call.IsLeased => 0,
         _ => refusal.RetryAfterTicks,
     };
 
@@ -82,7 +82,8 @@ internal sealed class Pauses(IBuckets buckets, MonotonicClock clock)
     {
         var now = clock.Now;
         var longestWait = Ticks.Add(request.AskedAt, request.MaxWaitTicks) - now;
-        var retryAfter = refusing.Max(i => LeastWaitOf(request.Calls[i], request.Answers[i].Value));
+        var isPaused = refusing.Exists(i => request.Answers[i].Value.IsPaused);
+        var retryAfter = refusing.Max(i => LeastWaitOf(request.Calls[i], request.Answers[i].Value, isPaused));
         if (retryAfter == Ticks.Never || retryAfter > longestWait)
         {
             return false;

@@ -45,6 +45,32 @@ public sealed class PausedLineTests : IAsyncLifetime
         Assert.False((await waiter.WaitAsync(Patience.OfTest)).IsAllowed);
     }
 
+    [Fact]
+    public async Task Acquire_SeveralWaitForARateWhenThePauseBegins_AllGoAfterIt()
+    {
+        _throttle = new([LimitBy.Concurrency("places", 1, "1h"), LimitBy.TokenBucket("rate", 1, "1/s")], new() { TimeProvider = _time });
+        var held = await _throttle.AcquireAsync(Call);
+        var waiters = Task.WhenAll(GoAsync(), GoAsync(), GoAsync());
+
+        await _throttle.PauseAsync(Call, Pause);
+        await _throttle.EndLeaseAsync(held.Lease!);
+
+        await Eventually.IsTrueAsync(
+            () =>
+            {
+                _time.Advance(TimeSpan.FromSeconds(1));
+                return waiters.IsCompleted;
+            },
+            "all callers are answered");
+        Assert.All(await waiters, Assert.True);
+
+        async Task<bool> GoAsync()
+        {
+            await using var lease = await _throttle.LeaseAsync(Call with { MaxWait = TimeSpan.FromMinutes(50) });
+            return lease.IsAllowed;
+        }
+    }
+
     private static RequestId? IdOf(string? text) => text is null ? null : new(text);
 
     private async Task<string> HoldAndPauseAsync(bool hasRate)
