@@ -1,12 +1,12 @@
 # docker build -t throttle .
-FROM --platform=$BUILDPLATFORM mcr.microsoft.com/dotnet/sdk:10.0 AS build
+FROM --platform=$BUILDPLATFORM mcr.microsoft.com/dotnet/sdk:11.0 AS build
 ARG TARGETARCH
 WORKDIR /source
 COPY . .
 RUN dotnet publish Cli --self-contained --arch "$TARGETARCH" --output /app && mkdir /data
 
 # No shell and no package manager. The "extra" variant has ICU, and the time zones that calendar quotas need.
-FROM mcr.microsoft.com/dotnet/runtime-deps:10.0-noble-chiseled-extra
+FROM mcr.microsoft.com/dotnet/runtime-deps:11.0-resolute-chiseled-extra
 COPY --from=build /app /app
 COPY --from=build --chown=1654:1654 /data /data
 

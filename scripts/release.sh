@@ -3,14 +3,14 @@
 export DOTNET_NOLOGO=1 DOTNET_CLI_TELEMETRY_OPTOUT=1
 release_checkout=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 
-# release_property NAME [CHECKOUT]: prints Version, LastReleaseVersion, LastReleaseCommit or EarlierReleases.
+# release_property NAME [CHECKOUT]: prints a property of Directory.Build.props, such as Version or LastReleaseCommit.
 release_property() {
   sed -n "s|.*<$1>\(.*\)</$1>.*|\1|p" "${2:-$release_checkout}/Directory.Build.props"
 }
 
 # is_release_build FOLDER VERSION: whether the folder holds the sources of that version, with the product built in Release.
 is_release_build() {
-  [ -f "$1/Cli/bin/Release/net10.0/throttle.dll" ] && [ -f "$1/Remote/bin/Release/net10.0/Throttle.Remote.dll" ] &&
+  [ -f "$1/Cli/bin/Release/net11.0/throttle.dll" ] && [ -f "$1/Remote/bin/Release/net11.0/Throttle.Remote.dll" ] &&
     [ "$(release_property Version "$1")" = "$2" ]
 }
 
@@ -24,7 +24,7 @@ build_last_release() {
   elif is_release_build "$THROTTLE_LAST_RELEASE" "$version"; then
     (cd "$THROTTLE_LAST_RELEASE" && pwd)
   else
-    echo "THROTTLE_LAST_RELEASE is '$THROTTLE_LAST_RELEASE'; use a checkout of $version in which Cli and Remote are built with '-c Release'." >&2
+    echo "THROTTLE_LAST_RELEASE is '$THROTTLE_LAST_RELEASE'; use a checkout of $version in which Cli and Remote are built for net11.0 with '-c Release'." >&2
     return 1
   fi
 }
@@ -42,7 +42,7 @@ build_earlier_release() {
   return 1
 }
 
-# build_release VERSION COMMIT: prints a folder with its sources, and Cli, Remote and their dependencies built into PROJECT/bin/Release/net10.0.
+# build_release VERSION COMMIT: prints a folder with its sources, and Cli, Remote and their dependencies built into PROJECT/bin/Release/net11.0.
 # Progress and errors go to standard error.
 build_release() {
   local version=$1 commit=$2 folder project
@@ -59,6 +59,12 @@ build_release() {
     echo "Building release $version in $folder; later runs reuse it." >&2
     mkdir -p "$folder" || return 1
     git -C "$release_checkout" archive "$commit" | tar -x -C "$folder" || return 1
+
+    # A release may name an older .NET, which need not be installed. Package validation also compares only builds for the same one.
+    cp "$release_checkout/global.json" "$folder" || return 1
+    git -C "$release_checkout" show "$commit:Directory.Build.props" |
+      sed "s|<TargetFramework>.*<|<TargetFramework>$(release_property TargetFramework)<|" >"$folder/Directory.Build.props" || return 1
+
     for project in Cli Remote; do
       (cd "$folder" && dotnet build "$project" -c Release -p:RunAnalyzers=false -v:quiet) >&2 || return 1
     done

@@ -36,7 +36,7 @@ run() {
   # 0x400 calls, and compiled code is not mapped a second time. Calls are counted at once: .NET would wait until no new method
   # is being compiled, which hardly ever happens in a suite.
   if ! DOTNET_TC_CallCountThreshold=400 DOTNET_TC_CallCountingDelayMs=0 DOTNET_EnableWriteXorExecute=0 \
-    dotnet test "Tests/$suite/bin/Checked/net10.0/Throttle.Tests.$suite.dll" --filter "$filter" --results-directory "$results" \
+    dotnet test "Tests/$suite/bin/Checked/net11.0/Throttle.Tests.$suite.dll" --filter "$filter" --results-directory "$results" \
     --logger "trx;LogFileName=$suite.trx" --logger 'console;verbosity=normal' "$@" >"$results/$suite.log" 2>&1; then
     touch "$results/failed"
     say "$suite has failed; see $results/$suite.log."

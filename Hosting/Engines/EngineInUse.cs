@@ -10,10 +10,6 @@ namespace Throttle.Hosting.Engines;
 /// </remarks>
 internal sealed class EngineInUse
 {
-    // The container does not notice a cycle of factories, and would hang.
-    [ThreadStatic]
-    private static IServiceProvider? _resolving;
-
     private volatile IThrottle? _created;
 
     /// <summary>Notes that a host has created its registered engine, and returns that engine.</summary>
@@ -27,34 +23,13 @@ internal sealed class EngineInUse
     /// <summary>Returns the engine, which the application may have created itself; null if it has another type.</summary>
     public static TEngine? Find<TEngine>(IServiceProvider services)
         where TEngine : class, IThrottle =>
-        Decorators.Find<TEngine>(Resolve(services)) ?? FindRegistered(services) as TEngine;
+        Decorators.Find<TEngine>(services.GetService<IThrottle>()) ?? FindRegistered(services) as TEngine;
 
     /// <summary>Returns the engine that one of Throttle's methods has registered; null if the host uses none.</summary>
     public static IThrottle? FindRegistered(IServiceProvider services)
     {
         // This creates the decorators, and with them their engine.
-        _ = Resolve(services);
+        _ = services.GetService<IThrottle>();
         return services.GetService<EngineInUse>()?._created;
-    }
-
-    private static IThrottle? Resolve(IServiceProvider services)
-    {
-        var outer = _resolving;
-        if (outer == services)
-        {
-            throw new InvalidOperationException(
-                "The constructor of the registered IThrottle needs a service that depends on it, such as IWorkQueues or IUsage; "
-                + "take an IServiceProvider instead, and resolve that service at its first use.");
-        }
-
-        _resolving = services;
-        try
-        {
-            return services.GetService<IThrottle>();
-        }
-        finally
-        {
-            _resolving = outer;
-        }
     }
 }

@@ -12,12 +12,14 @@ namespace Throttle.Server.Gubernator;
 internal readonly record struct RateLimitAnswer(
     [property: JsonIgnore] bool IsOver, long Limit, long Remaining, [property: JsonPropertyName("reset_time")] long ResetTime, string Error)
 {
+    // Status and Metadata are never null. The OpenAPI document promises nullable types, which generated clients keep.
+
     /// <summary>OVER_LIMIT if this item was refused, otherwise UNDER_LIMIT.</summary>
     [JsonPropertyOrder(-1)]
-    public string Status => IsOver ? "OVER_LIMIT" : "UNDER_LIMIT";
+    public string? Status => IsOver ? "OVER_LIMIT" : "UNDER_LIMIT";
 
     /// <summary>Always empty.</summary>
-    public IReadOnlyDictionary<string, string> Metadata => System.Collections.Immutable.ImmutableDictionary<string, string>.Empty;
+    public IReadOnlyDictionary<string, string>? Metadata => System.Collections.Immutable.ImmutableDictionary<string, string>.Empty;
 
     /// <summary>Creates the answer for an item with an error.</summary>
     public static RateLimitAnswer Failed(string error) => new(false, 0, 0, 0, error);

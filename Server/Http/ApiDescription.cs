@@ -23,12 +23,15 @@ internal static class ApiDescription
 
     public static void AddThrottleDescription(this IServiceCollection services) => services.AddOpenApi("v1", options =>
     {
+        // Users generate clients from the document, and not every generator reads the framework's default, 3.2.
+        options.OpenApiVersion = OpenApiSpecVersion.OpenApi3_1;
         options.ShouldInclude = endpoint => !HttpMethods.IsHead(endpoint.HttpMethod ?? "");
         options.CreateSchemaReferenceId = type => type.Type == typeof(ApiProblem) ? Problem : OpenApiOptions.CreateDefaultSchemaReferenceId(type);
         var comments = new AdminComments();
         options.AddSchemaTransformer(comments).AddOperationTransformer(comments);
         options.AddSchemaTransformer((schema, context, _) => Done(() => Complete(schema, context)));
         options.AddOperationTransformer(CompleteAsync);
+        options.AddOperationTransformer((operation, context, _) => Done(() => EventSchemas.Add(operation, context.Document!)));
         options.AddDocumentTransformer((document, _, _) => Done(() => Complete(document)));
     });
 
@@ -105,9 +108,11 @@ internal static class ApiDescription
             .Where(answer => answer.StatusCode == StatusCodes.Status200OK).Select(answer => answer.Type).OfType<Type>().Distinct()];
         if (answers.Length > 1)
         {
-            operation.Responses!["200"].Content!["application/json"].Schema = await OneOfAsync(answers, context, cancellationToken).ConfigureAwait(false);
+            JsonOf(operation.Responses!["200"].Content).Schema = await OneOfAsync(answers, context, cancellationToken).ConfigureAwait(false);
         }
     }
+
+    private static OpenApiMediaType JsonOf(IDictionary<string, IOpenApiMediaType>? content) => (OpenApiMediaType)content!["application/json"];
 
     /// <summary>Describes an answer with several possible types. The framework describes only the last of them.</summary>
     private static async Task<OpenApiSchema> OneOfAsync(Type[] types, OpenApiOperationTransformerContext context, CancellationToken cancellationToken)
@@ -151,9 +156,9 @@ internal static class ApiDescription
     private static OpenApiResponse OfProblem(string description, OpenApiDocument document) => new()
     {
         Description = description,
-        Content = new Dictionary<string, OpenApiMediaType>(StringComparer.Ordinal)
+        Content = new Dictionary<string, IOpenApiMediaType>(StringComparer.Ordinal)
         {
-            [ProblemJson.ContentType] = new() { Schema = new OpenApiSchemaReference(Problem, document) },
+            [ProblemJson.ContentType] = new OpenApiMediaType { Schema = new OpenApiSchemaReference(Problem, document) },
         },
     };
 
@@ -172,7 +177,8 @@ internal static class ApiDescription
     /// <summary>Describes requests and answers that can be a single object or an array.</summary>
     private static void AddBatch(OpenApiOperation operation, OpenApiDocument document)
     {
-        var (request, answer) = (operation.RequestBody!.Content!["application/json"], operation.Responses!["200"].Content!["application/json"]);
+        var request = JsonOf(operation.RequestBody!.Content);
+        var answer = JsonOf(operation.Responses!["200"].Content);
         var faulty = new OpenApiSchema
         {
             Type = JsonSchemaType.Object,

@@ -17,10 +17,10 @@ public sealed class ScriptTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [UnixTheory]
-    [InlineData("run", "", "needs the .NET 10 SDK")]
-    [InlineData("throttle", "8.0.100", "needs the .NET 10 SDK")]
-    [InlineData("test", "9.0.300", "needs the .NET 10 SDK")]
-    [InlineData("run", "10.0.100", "lacks the ASP.NET Core runtime")]
+    [InlineData("run", "", "needs the .NET 11 SDK")]
+    [InlineData("throttle", "8.0.100", "needs the .NET 11 SDK")]
+    [InlineData("test", "10.0.300", "needs the .NET 11 SDK")]
+    [InlineData("run", "11.0.100", "lacks the ASP.NET Core runtime")]
     public async Task Script_WithoutAWholeSdk_SaysSoInOneLine(string script, string sdk, string expected)
     {
         var run = await RunAsync(script, sdk, runtime: "Microsoft.NETCore.App");
@@ -61,16 +61,16 @@ public sealed class ScriptTests : IDisposable
         return run.Error.Contains("Building", StringComparison.Ordinal);
     }
 
-    private Task<ProgramRun> RunAsync(string script, string sdk = "10.0.100", string runtime = "Microsoft.AspNetCore.App")
+    private Task<ProgramRun> RunAsync(string script, string sdk = "11.0.100", string runtime = "Microsoft.AspNetCore.App")
     {
         _folder.Write("dotnet", $$"""
             #!/usr/bin/env bash
             case $1 in
               --list-sdks) echo '{{sdk}} [/sdk]' ;;
-              --list-runtimes) echo '{{runtime}} 10.0.0 [/shared]' ;;
+              --list-runtimes) echo '{{runtime}} 11.0.0 [/shared]' ;;
               msbuild)
-                mkdir -p {Cli,Silo}/bin/Release/net10.0
-                touch Cli/bin/Release/net10.0/throttle.dll Silo/bin/Release/net10.0/Throttle.Silo.dll ;;
+                mkdir -p {Cli,Silo}/bin/Release/net11.0
+                touch Cli/bin/Release/net11.0/throttle.dll Silo/bin/Release/net11.0/Throttle.Silo.dll ;;
             esac
             """);
         return TestProcess.RunInAsync(_folder.Root, "bash", "-c", $"chmod +x dotnet && PATH=$PWD:$PATH bash 'my sources/{script}'");

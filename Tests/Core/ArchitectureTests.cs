@@ -30,10 +30,10 @@ public sealed class ArchitectureTests
     }
 
     [Fact]
-    public void Hosting_UsesOnlyAbstractions()
+    public void Hosting_NeedsOnlyTheRuntime()
     {
         Assert.Empty(ProjectFiles.Items("Hosting", "FrameworkReference"));
-        Assert.Equal(["Microsoft.Extensions.Hosting.Abstractions"], ProjectFiles.Items("Hosting", "PackageReference"));
+        Assert.Empty(ProjectFiles.Items("Hosting", "PackageReference"));
     }
 
     [Fact]

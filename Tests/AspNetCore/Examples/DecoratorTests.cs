@@ -27,19 +27,20 @@ public sealed class DecoratorTests
     }
 
     [Theory]
-    [InlineData(typeof(NeedyThrottle<IWorkQueues>))]
-    [InlineData(typeof(NeedyThrottle<IUsage>))]
-    public async Task Decorator_ThatNeedsAServiceAboveIt_GetsAnErrorInsteadOfAHang(Type decorator)
+    [InlineData(typeof(NeedyThrottle<IWorkQueues>), ServiceLifetime.Singleton)]
+    [InlineData(typeof(NeedyThrottle<IUsage>), ServiceLifetime.Singleton)]
+    [InlineData(typeof(NeedyThrottle<IUsage>), ServiceLifetime.Transient)]
+    public async Task Decorator_ThatNeedsAServiceAboveIt_GetsAnErrorInsteadOfAHang(Type decorator, ServiceLifetime lifetime)
     {
         var services = new ServiceCollection().AddLogging();
         services.AddThrottle(LimitBy.SlidingLog("daily", 100, "1d", "user"));
-        services.AddSingleton(typeof(IThrottle), decorator);
+        services.Add(new ServiceDescriptor(typeof(IThrottle), decorator, lifetime));
         await using var provider = services.BuildServiceProvider();
 
         var resolving = Task.Run(provider.GetRequiredService<IThrottle>).WaitAsync(Patience.OfTest);
 
         var error = await Assert.ThrowsAsync<InvalidOperationException>(() => resolving);
-        Assert.Contains(nameof(IServiceProvider), error.Message, StringComparison.Ordinal);
+        Assert.Contains("circular dependency", error.Message, StringComparison.Ordinal);
     }
 
     // snippet: decorator

@@ -41,7 +41,7 @@ public sealed class GatewayFixture : IAsyncLifetime
         using var request = new HttpRequestMessage(HttpMethod.Post, $"/v1/{api}")
         {
             Content = new StringContent(body),
-            Headers = { { "X-User", user }, { "X-Api-Key", "key" }, { "Accept-Encoding", "zstd" } },
+            Headers = { { "X-User", user }, { "X-Api-Key", "key" }, { "Accept-Encoding", "compress" } },
         };
         return await _gateway.Client.SendAsync(request, cancellationToken);
     }

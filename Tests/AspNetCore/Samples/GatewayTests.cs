@@ -25,15 +25,21 @@ public sealed class GatewayTests(GatewayFixture gateway) : IClassFixture<Gateway
     public async Task Answer_OfEachApiAndCompression_IsPassedOnAndChargedExactly(string api, string text)
     {
         var calls = 0;
-        foreach (var (encoding, lineEnd) in new[] { (null, "\n"), ("gzip", "\r\n"), ("br", "\r") })
+        foreach (var (encoding, lineEnd) in new[] { (null, "\n"), ("gzip", "\r\n"), ("br", "\r"), ("zstd", "\n") })
         {
             gateway.Answer = async context =>
             {
                 var (headers, body) = (context.Request.Headers, context.Response.Body);
-                Assert.Equal(($"/base/v1/{api}", "key", false), (context.Request.Path.Value, $"{headers["X-Api-Key"]}", $"{headers.AcceptEncoding}".Contains("zstd", StringComparison.Ordinal)));
+                Assert.Equal(($"/base/v1/{api}", "key", false), (context.Request.Path.Value, $"{headers["X-Api-Key"]}", $"{headers.AcceptEncoding}".Contains("compress", StringComparison.Ordinal)));
                 context.Response.ContentType = text[0] == '{' ? "application/json" : "text/event-stream; charset=utf-8";
                 context.Response.Headers.ContentEncoding = encoding;
-                await using var packed = encoding switch { "gzip" => new GZipStream(body, CompressionMode.Compress), "br" => new BrotliStream(body, CompressionMode.Compress), _ => body };
+                await using var packed = encoding switch
+                {
+                    "gzip" => new GZipStream(body, CompressionMode.Compress),
+                    "br" => new BrotliStream(body, CompressionMode.Compress),
+                    "zstd" => new ZstandardStream(body, CompressionMode.Compress),
+                    _ => body,
+                };
                 await packed.WriteAsync(Encoding.UTF8.GetBytes(text.Replace("|", lineEnd, StringComparison.Ordinal)));
             };
 

@@ -27,7 +27,7 @@ internal sealed partial class DocumentShell : IAsyncDisposable
         foreach (var project in new[] { "Cli", "Silo" })
         {
             var release = Directory.CreateDirectory(_folder.PathOf($"{project}/bin/Release"));
-            Directory.CreateSymbolicLink(Path.Combine(release.FullName, "net10.0"), AppContext.BaseDirectory);
+            Directory.CreateSymbolicLink(Path.Combine(release.FullName, "net11.0"), AppContext.BaseDirectory);
         }
     }
 

@@ -6,7 +6,7 @@ namespace Throttle.Tests.Cluster.Processes;
 [Trait("Category", "Exhaustive")]
 public sealed class FaultTests
 {
-    /// <summary>The program of Tests/Harness. Its folder is like that of the tests, …/bin/Release/net10.0/, because both are built in the same way.</summary>
+    /// <summary>The program of Tests/Harness. Its folder is like that of the tests, …/bin/Release/net11.0/, because both are built in the same way.</summary>
     internal static string Harness { get; } = Path.Combine(
         Repository.Root,
         "Tests",

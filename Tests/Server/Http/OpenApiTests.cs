@@ -100,7 +100,7 @@ public sealed partial class OpenApiTests
         await using var node = await TestNode.StartAsync();
         using var document = JsonDocument.Parse(await node.Client.GetStringAsync("/openapi/v1.json"));
         var root = document.RootElement;
-        Assert.StartsWith("3.", root.GetProperty("openapi").GetString(), StringComparison.Ordinal);
+        Assert.StartsWith("3.1.", root.GetProperty("openapi").GetString(), StringComparison.Ordinal);
         var names = new HashSet<string>(StringComparer.Ordinal);
         foreach (var path in root.GetProperty("paths").EnumerateObject())
         {

@@ -86,9 +86,9 @@ internal sealed partial class MutantRunner(TextWriter output)
         // Only the assembly with the fault is built again. The others fit, because no declaration changes.
         var folder = mutant.File.Split('/')[0];
         Build(Path.Combine(copy, folder), "-p:BuildProjectReferences=false", "--no-restore");
-        var (binaries, assembly) = (Path.Combine(copy, Project, "bin", Configuration, "net10.0"), $"Throttle.{folder}.dll");
+        var (binaries, assembly) = (Path.Combine(copy, Project, "bin", Configuration, "net11.0"), $"Throttle.{folder}.dll");
         var original = File.ReadAllBytes(Path.Combine(binaries, assembly));
-        File.Copy(Path.Combine(copy, folder, "bin", Configuration, "net10.0", assembly), Path.Combine(binaries, assembly), overwrite: true);
+        File.Copy(Path.Combine(copy, folder, "bin", Configuration, "net11.0", assembly), Path.Combine(binaries, assembly), overwrite: true);
         string[] scene = mutant.SceneName is { } name ? ["--scene", name] : [];
         var (_, report) = Run(SimulationCommand.Start(
             Path.Combine(binaries, "Throttle.Tests.Simulation.dll"),

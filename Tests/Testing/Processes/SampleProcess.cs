@@ -16,7 +16,7 @@ public sealed class SampleProcess : IAsyncDisposable
     /// <summary>Returns the path of a built sample.</summary>
     public static string PathOf(string name)
     {
-        // …/bin/Debug/net10.0/ of the tests: the sample was built in the same way.
+        // …/bin/Debug/net11.0/ of the tests: the sample was built in the same way.
         var build = Path.GetRelativePath(Path.Combine(AppContext.BaseDirectory, "..", ".."), AppContext.BaseDirectory);
         return Path.Combine(Repository.Root, "samples", name, "bin", build, $"Throttle.Samples.{name}.dll");
     }
