@@ -15,7 +15,7 @@ jobs:
     timeout-minutes: 60
     # .ci/run installs Debian's packages, as root.
     container:
-      image: node:22-bookworm
+      image: node:26-bookworm
       options: --init
     steps:
       - uses: actions/checkout@v5
