@@ -29,6 +29,7 @@ jobs:
           sudo apt-get update && sudo apt-get install -y redis-server prometheus
           "$CONDA/bin/conda" create -y -p "$RUNNER_TEMP/tools" --override-channels -c conda-forge \
             kubernetes-helm kubernetes-server kubernetes-client etcd docker-compose actionlint
+          dotnet tool install Aspire.Cli --tool-path "$RUNNER_TEMP/tools/bin"
           echo "$RUNNER_TEMP/tools/bin" >>"$GITHUB_PATH"
       - run: ./release upgrade pack archive files chart roll aspire
       - run: ./release --runtime linux-arm64 archive
