@@ -25,6 +25,15 @@ internal static class AttributeUses
     public static bool IsKnownTo(Type attribute, string? application) =>
         RuntimeFeature.IsDynamicCodeSupported && UsersOf(attribute.Assembly.GetName().Name, application).Any();
 
+    /// <summary>Whether the code of an application may use one of some types of this assembly. It is true unless the search shows otherwise.</summary>
+    [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "Code that was trimmed uses nothing.")]
+    public static bool MayUse(Type[] types, string? application)
+    {
+        var users = RuntimeFeature.IsDynamicCodeSupported ? UsersOf(typeof(AttributeUses).Assembly.GetName().Name, application).ToList() : [];
+        users.RemoveAll(user => user.GetName().Name is "Throttle.AspNetCore" or "Throttle.Hosting" or "Throttle.RuleFiles");
+        return !RuntimeFeature.IsDynamicCodeSupported || IsLibrary(application) || users.Exists(user => RefersTo(user.ManifestModule, types));
+    }
+
     /// <summary>Names a type or a method for people. A lambda has the name of the type in which it is written.</summary>
     public static string NameOf(MemberInfo member) => member switch
     {
@@ -58,6 +67,31 @@ internal static class AttributeUses
     public static bool IsLibrary(string? name) =>
         name is null or "throttle" or "Throttle.Silo" or "Throttle.Server" or "Throttle.Admin" or "Throttle.Grains" or "Throttle.Testing"
         || name.Split('.')[0] is "System" or "Microsoft" or "Orleans";
+
+    /// <summary>Goes through the table of the types that a module refers to. Only an exception tells where it ends.</summary>
+    [RequiresUnreferencedCode("Resolves tokens.")]
+    private static bool RefersTo(Module module, Type[] types)
+    {
+        const int FirstTypeReference = 0x0100_0001;
+        try
+        {
+            var token = FirstTypeReference;
+            while (!types.Contains(module.ResolveType(token)))
+            {
+                token++;
+            }
+
+            return true;
+        }
+        catch (ArgumentOutOfRangeException)
+        {
+            return false;
+        }
+        catch (Exception e) when (e is TypeLoadException or IOException or ArgumentException)
+        {
+            return true;
+        }
+    }
 
     [RequiresUnreferencedCode("Lists types.")]
     private static IEnumerable<Type> TypesOf(Assembly assembly)

@@ -2,6 +2,7 @@ using System.Collections;
 using System.Runtime.CompilerServices;
 using Throttle.Core.Rules;
 using Throttle.Core.Rules.Matching;
+using Throttle.Core.Text;
 
 namespace Throttle.Core;
 
@@ -13,6 +14,8 @@ namespace Throttle.Core;
 public readonly struct Attributes : IReadOnlyCollection<(string Name, string Value)>, IEquatable<Attributes>
 {
     private readonly (string Name, string Value) _first;
+
+    // The aliases follow the attributes. A field for them would enlarge every request.
     private readonly (string Name, string Value)[]? _all;
 
     internal Attributes(ReadOnlySpan<(string Name, string Value)> items)
@@ -35,6 +38,16 @@ public readonly struct Attributes : IReadOnlyCollection<(string Name, string Val
         }
     }
 
+    private Attributes((string Name, string Value)[] all, int count, in Attributes like)
+    {
+        _first = count > 0 ? all[0] : default;
+        _all = all;
+        Count = count;
+        Ignores = like.Ignores;
+        AreBoundInKeys = like.AreBoundInKeys;
+        Spellings = like.Spellings;
+    }
+
     /// <summary>Creates a single attribute.</summary>
     public Attributes(string name, string value)
     {
@@ -52,6 +65,18 @@ public readonly struct Attributes : IReadOnlyCollection<(string Name, string Val
 
     /// <summary>Whether long values are shortened in bucket keys; see <see cref="BoundInKeys"/>.</summary>
     internal bool AreBoundInKeys { get; private init; }
+
+    /// <summary>The differences in spelling under which the request also counts.</summary>
+    internal OtherSpellings Spellings { get; private init; }
+
+    /// <summary>Whether a condition also holds by an alias. That is true only in a reading; see <see cref="AsReading"/>.</summary>
+    internal bool MatchesAliases { get; private init; }
+
+    /// <summary>
+    /// Other values of attributes that lead to the same handler, such as a path without its base. They are as written, whatever
+    /// <see cref="Ignores"/> says. A key takes the first alias of a path that its rule matches, and else the path itself.
+    /// </summary>
+    internal ReadOnlySpan<(string Name, string Value)> Aliases => _all is null ? [] : _all.AsSpan(Count);
 
     /// <summary>The attribute at an index, from 0.</summary>
     public (string Name, string Value) this[int index] =>
@@ -124,14 +149,20 @@ public readonly struct Attributes : IReadOnlyCollection<(string Name, string Val
             throw new ArgumentOutOfRangeException(nameof(ignored), ignored, $"ignored is {(int)ignored}; use a combination of the flags of IgnoredSpelling.");
         }
 
-        var items = new (string Name, string Value)[Count];
-        for (var i = 0; i < items.Length; i++)
+        (string Name, string Value)[]? changed = null;
+        for (var i = 0; i < Count; i++)
         {
             var (name, value) = this[i];
-            items[i] = (name, Spelling.OfValue(name, value, ignored));
+            var normal = Spelling.OfValue(name, value, ignored);
+            if (!string.Equals(normal, value, StringComparison.Ordinal))
+            {
+                changed ??= CopyAll();
+                changed[i].Value = normal;
+            }
         }
 
-        return new Attributes(items) { Ignores = ignored, AreBoundInKeys = AreBoundInKeys };
+        var normalized = changed is null ? this : new Attributes(changed, Count, this);
+        return normalized with { Ignores = ignored };
     }
 
     /// <summary>
@@ -151,6 +182,68 @@ public readonly struct Attributes : IReadOnlyCollection<(string Name, string Val
     }
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
+
+    /// <summary>Returns these attributes for rules that also count other spellings.</summary>
+    /// <param name="spellings">The differences that may not matter.</param>
+    /// <param name="aliases">Replaces <see cref="Aliases"/>. Each has the name of one of the attributes.</param>
+    internal Attributes WithSpellings(OtherSpellings spellings, ReadOnlySpan<(string Name, string Value)> aliases = default)
+    {
+        var flags = aliases.IsEmpty ? spellings & ~OtherSpellings.Aliases : spellings | OtherSpellings.Aliases;
+        if (aliases.IsEmpty && Aliases.IsEmpty)
+        {
+            return this with { Spellings = flags };
+        }
+
+        var all = new (string Name, string Value)[Count + aliases.Length];
+        for (var i = 0; i < Count; i++)
+        {
+            all[i] = this[i];
+        }
+
+        aliases.CopyTo(all.AsSpan(Count));
+        return new Attributes(all, Count, this) { Spellings = flags };
+    }
+
+    /// <summary>Returns the request as an application reads it that ignores some of its <see cref="Spellings"/>.</summary>
+    internal Attributes AsReading(OtherSpellings ignored)
+    {
+        var ofPath = ignored.HasFlag(OtherSpellings.PathCase) ? IgnoredSpelling.PathCase : IgnoredSpelling.None;
+        ofPath |= ignored.HasFlag(OtherSpellings.LastSlash) ? IgnoredSpelling.LastSlash : IgnoredSpelling.None;
+        var reading = ofPath == IgnoredSpelling.None ? this : Ignoring(Ignores | ofPath);
+        return reading with { MatchesAliases = ignored.HasFlag(OtherSpellings.Aliases), Spellings = Spellings & ~OtherSpellings.Parameters };
+    }
+
+    /// <summary>Returns the request as a servlet container reads it; null if that is no other reading.</summary>
+    internal Attributes? WithoutPathParameters()
+    {
+        if (!Spellings.HasFlag(OtherSpellings.Parameters))
+        {
+            return null;
+        }
+
+        (string Name, string Value)[]? changed = null;
+        for (var i = 0; i < Count + Aliases.Length; i++)
+        {
+            var (name, value) = _all is null ? _first : _all[i];
+            if (Spelling.IsPath(name) && value.Contains(';', StringComparison.Ordinal))
+            {
+                changed ??= CopyAll();
+                var bare = PathText.WithoutDots(PathText.WithSingleSlashes(PathText.WithoutParameters(value)));
+                changed[i].Value = i < Count ? Spelling.OfValue(name, bare, Ignores) : bare;
+            }
+        }
+
+        return changed is null ? null : new Attributes(changed, Count, this);
+    }
+
+    /// <summary>Returns other attributes, which are compared and put into keys like these, but have no other spellings.</summary>
+    internal Attributes WithValues((string Name, string Value)[] items) => new(items, items.Length, this) { Spellings = OtherSpellings.None };
+
+    /// <summary>Returns these attributes behind others, which replace those of their names.</summary>
+    internal Attributes Behind(ReadOnlySpan<(string Name, string Value)> first) =>
+        new Attributes([.. first, .. CopyAll()], first.Length + Count, this).Ignoring(Ignores);
+
+    private (string Name, string Value)[] CopyAll() => _all is not null ? [.. _all] : Count == 0 ? [] : [_first];
 
     private bool AgreesWith(in Attributes other)
     {

@@ -162,6 +162,9 @@ public sealed partial class Decision
     /// <summary>Whether this is a bucket's refusal that ends by itself.</summary>
     internal bool MayWaitHelp => !IsAllowed && !NeverFits && Error is null;
 
+    /// <summary>Whether the decisive rule is the only one, so that <see cref="Rules"/> need not be made.</summary>
+    internal bool IsOfOneEnforcedRule => _all is null && Rule?.Mode == RuleMode.Enforce;
+
     /// <summary>Whether the decisive rule refuses during a pause of its bucket.</summary>
     internal bool IsPaused => !IsAllowed && _limiter.IsPaused;
 

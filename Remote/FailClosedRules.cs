@@ -91,8 +91,9 @@ internal sealed class FailClosedRules
     private static Rule VariantOf(RuleSet set, int index, in ThrottleRequest request)
     {
         var rule = set.Rules[index];
-        var plan = rule.Plans is { } plans ? request.Attributes.Find(plans.By) ?? (request.Key is null ? "" : null) : null;
-        return set.RuleFor(index, KnownRules.KeyOf(rule, request), CallerText.Of(plan, null));
+        var seen = request with { Attributes = set.AttributesFor(index, request.Attributes) };
+        var plan = rule.Plans is { } plans ? seen.Attributes.Find(plans.By) ?? (request.Key is null ? "" : null) : null;
+        return set.RuleFor(index, KnownRules.KeyOf(rule, seen), CallerText.Of(plan, null));
     }
 
     private static bool HasKeyAndCost(Rule rule, Attributes attributes) =>

@@ -32,6 +32,9 @@ internal sealed class KnownRequest(RequestContent content)
     public void Learn(in ThrottleRequest request, Decision decision)
     {
         var only = decision.Rules is [{ Error: null } one] && one.Rule.MayPrefetch() ? one : default;
+
+        // Only the server finds a cost in the parameters of a path.
+        only = only.Rule?.FindPrice(request.Attributes) is null ? default : only;
         var known = Volatile.Read(ref _decider);
         if (!ReferenceEquals(known?.Rule, only.Rule) || !string.Equals(known?.Key, only.Key, StringComparison.Ordinal))
         {

@@ -36,6 +36,11 @@ internal readonly struct RequestContent : IEquatable<RequestContent>
             return false;
         }
 
+        if (_attributes.Spellings != other._attributes.Spellings || !_attributes.Aliases.SequenceEqual(other._attributes.Aliases))
+        {
+            return false;
+        }
+
         for (var i = 0; i < _attributes.Count; i++)
         {
             if (_attributes[i] != other._attributes[i])

@@ -26,6 +26,12 @@ internal sealed class RequestMatcher(KeyOverrides overrides, MonotonicClock cloc
             return MatchParts(set, request, isFree);
         }
 
+        if (refusesUnmatched && LacksRuleInOneReading(set, request))
+        {
+            only = default;
+            return [];
+        }
+
         var index = request.Rule is null ? set.MatchOnly(request.Attributes, out var several) : NamedRule(set, request.Rule, out several);
         if (several is null)
         {
@@ -45,14 +51,21 @@ internal sealed class RequestMatcher(KeyOverrides overrides, MonotonicClock cloc
 
     /// <summary>Returns the call to the overflow of a rule; null if there is none, or if that rule cannot price the request.</summary>
     public BucketCall? OverflowOf(in BucketCall call, in ThrottleRequest request) =>
-        TargetAt(call.Set, call.Set.OverflowOf(call.Index), PartWith(call, request));
+        TargetAt(call.Set, call.Set.OverflowOf(call.Index), AsSeenBy(call.Set, call.Index, PartWith(call, request)));
 
     /// <summary>Returns the call to a present or former target; null if it is removed, has another key, or lacks a price.</summary>
     public BucketCall? TargetOf(in BucketCall head, string bucketsId, in ThrottleRequest request)
     {
         var index = head.Set.IndexOfBuckets(bucketsId);
-        return index >= 0 && head.Set.Rules[index].Key == head.Rule.Key ? TargetAt(head.Set, index, request) : null;
+        var hasSameKey = index >= 0 && head.Set.Rules[index].Key == head.Rule.Key;
+        return hasSameKey ? TargetAt(head.Set, index, AsSeenBy(head.Set, head.Index, request)) : null;
     }
+
+    private static bool LacksRuleInOneReading(RuleSet set, in ThrottleRequest request) =>
+        request.Rule is null && request.Attributes.Spellings != OtherSpellings.None && !set.CoversEachReading(request.Attributes);
+
+    private static ThrottleRequest AsSeenBy(RuleSet set, int index, in ThrottleRequest request) =>
+        request with { Attributes = set.AttributesFor(index, request.Attributes) };
 
     /// <summary>Returns each bucket of any part once, in the order of the rules; none if an unmatched part is refused.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
@@ -139,6 +152,23 @@ internal sealed class RequestMatcher(KeyOverrides overrides, MonotonicClock cloc
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private void CreateCall(RuleSet set, int index, in ThrottleRequest request, bool isFree, out BucketCall call)
+    {
+        if (set.HasView(index))
+        {
+            CreateCallByView(set, index, request, isFree, out call);
+        }
+        else
+        {
+            CreatePlainCall(set, index, request, isFree, out call);
+        }
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private void CreateCallByView(RuleSet set, int index, in ThrottleRequest request, bool isFree, out BucketCall call) =>
+        CreatePlainCall(set, index, AsSeenBy(set, index, request), isFree, out call);
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private void CreatePlainCall(RuleSet set, int index, in ThrottleRequest request, bool isFree, out BucketCall call)
     {
         var rule = set.Rules[index];
         var permits = isFree ? 0 : set.CostsOne(index) ? request.Cost : rule.CostOf(request.Attributes, request.Cost);

@@ -14,7 +14,9 @@ namespace Throttle.Core.Rules;
 /// three. Neither matches <c>/api</c>.</item>
 /// <item><c>**</c> as a whole segment followed by a slash can also match no segment: <c>/a/**/b</c> matches <c>/a/b</c> and
 /// <c>/a/x/y/b</c>.</item>
-/// <item>For <c>path</c>, a name in braces is one or more characters of a segment: <c>/users/{id}</c>, <c>/{name}.json</c>.</item>
+/// <item>For <c>path</c>, a name in braces is one or more characters of a segment: <c>/users/{id}</c>, <c>/{name}.json</c>.
+/// The rule can use it as an attribute, unless the request has one of that name.</item>
+/// <item>For <c>user-agent</c> and <c>agent</c>, <c>*</c> never stops at a slash.</item>
 /// <item>An address, a slash and a number are a CIDR block: <c>10.0.0.0/8</c>, <c>fd00::/8</c>. IPv4 addresses written as IPv6
 /// (<c>::ffff:10.0.0.1</c>) belong to IPv4 blocks. A value that is not an address belongs to no block. An address without a slash is exact
 /// text.</item> <item>If the attribute holds an address (<see cref="AddressText.IsAddressAttribute"/>), an address matches all its
@@ -25,8 +27,8 @@ namespace Throttle.Core.Rules;
 /// </remarks>
 /// <param name="Attribute">The name of the attribute, 1 to <see cref="RuleLimits.MaxAttributeNameLength"/> characters.</param>
 /// <param name="Patterns">
-/// 1 to <see cref="RuleLimits.MaxPatterns"/> patterns, each 1 to <see cref="RuleLimits.MaxPatternLength"/> characters. None if the condition
-/// is about the presence of the attribute.
+/// 1 to <see cref="RuleLimits.MaxPatterns"/> patterns, or up to 50,000 with addresses and networks. Each has 1 to
+/// <see cref="RuleLimits.MaxPatternLength"/> characters. None if the condition is about the presence of the attribute.
 /// </param>
 public sealed record Condition(string Attribute, ValueList<string> Patterns)
 {

@@ -16,7 +16,7 @@ public enum IgnoredSpelling
     /// </summary>
     Names = 1,
 
-    /// <summary>The case of <c>path</c>. Values become lower case.</summary>
+    /// <summary>The case of <c>path</c>. Values become lower case. Patterns for <c>route</c> then match in any case, too.</summary>
     PathCase = 2,
 
     /// <summary>

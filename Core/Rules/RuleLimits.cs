@@ -16,8 +16,11 @@ public static class RuleLimits
     /// <summary>The most conditions in one rule.</summary>
     public const int MaxConditions = 32;
 
-    /// <summary>The most patterns in one condition.</summary>
+    /// <summary>The most patterns in one condition, not counting addresses and networks.</summary>
     public const int MaxPatterns = 1_000;
+
+    /// <summary>The most patterns in one condition, with its addresses and networks.</summary>
+    internal const int MaxNetworks = 50_000;
 
     /// <summary>The most key attributes in one rule.</summary>
     public const int MaxKeyAttributes = 32;

@@ -21,12 +21,21 @@ public sealed partial class RuleSet
             obstacles[match] = _replacements!.FindReplacing(matches, match, attributes) is { } other ? $"'{other.Id}' applies instead" : null;
         }
 
+        // Another spelling can add rules.
+        var applying = new MatchBuffer(stackalloc int[16]);
+        Match(attributes, ref applying);
+        foreach (var index in applying.Items)
+        {
+            obstacles[index] = null;
+        }
+
+        applying.Dispose();
         var explanations = new RuleExplanation[Rules.Length];
         for (var i = 0; i < explanations.Length; i++)
         {
             explanations[i] = obstacles[i] is { } obstacle
                 ? new(Rules[i], Matches: false, obstacle, Key: null)
-                : ExplainMatch(Rules[i], attributes);
+                : ExplainMatch(Rules[i], AttributesFor(i, attributes));
         }
 
         return explanations;

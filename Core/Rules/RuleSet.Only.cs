@@ -18,7 +18,7 @@ public sealed partial class RuleSet
     /// <param name="attributes">The request's attributes.</param>
     /// <param name="several">The indexes of all matching rules if the result is -1; otherwise null.</param>
     internal int MatchOnly(in Attributes attributes, out int[]? several) =>
-        _comparesEach ? MatchOnlyOfFew(attributes, out several) : MatchOnlyOfMany(attributes, out several);
+        _comparesEach && HasOneReading(attributes) ? MatchOnlyOfFew(attributes, out several) : MatchOnlyOfMany(attributes, out several);
 
     /// <summary>Whether one unit costs one permit under a rule, so that the cost does not have to be computed.</summary>
     internal bool CostsOne(int index) => _compiled.All[index].CostsOne;

@@ -14,6 +14,9 @@ public sealed partial class RuleSet
 
     // Null if no rule applies instead of another, which costs a match nothing.
     private readonly Replacements? _replacements;
+
+    // Null if every rule counts the attributes as they are.
+    private readonly RuleView?[]? _views;
     private readonly CompiledRules?[] _spelled = new CompiledRules?[(int)(IgnoredSpelling.Names | IgnoredSpelling.PathCase | IgnoredSpelling.LastSlash) + 1];
 
     /// <summary>Validates and compiles rules.</summary>
@@ -36,8 +39,9 @@ public sealed partial class RuleSet
         _renamed = RenamedOf(Rules);
         _overflowTargets = Rules.Select(rule => rule.Overflow).OfType<string>().ToFrozenSet(StringComparer.Ordinal);
         HasOverflow = _overflowTargets.Count > 0;
-        _compiled = new(Rules.Select(AsMatched));
-        _replacements = Replacements.Of(Rules, IndexOf);
+        _views = RuleView.OfAll(Rules, ChainOf);
+        _compiled = new(Rules.Select(AsMatched), _views);
+        _replacements = Replacements.Of(Rules, _views, IndexOf);
         _variants = VariantsOf(Rules);
         _comparesEach = Rules.Length <= FewRules && _replacements is null;
     }
@@ -60,6 +64,12 @@ public sealed partial class RuleSet
     /// <summary>Whether any rule has an <see cref="Rule.Overflow"/>.</summary>
     internal bool HasOverflow { get; }
 
+    /// <summary>What the conditions test.</summary>
+    internal TestedSpellings Tested => field ??= new(Rules);
+
+    /// <summary>The names of all attributes that a rule reads.</summary>
+    internal FrozenSet<string> ReadAttributes => field ??= Rules.SelectMany(RuleNames.ReadBy).ToFrozenSet(StringComparer.Ordinal);
+
     /// <summary>Returns the index in <see cref="Rules"/> of the rule with this id, or -1.</summary>
     public int IndexOf(string ruleId) => _indexes.TryGetValue(ruleId, out var index) ? index : -1;
 
@@ -69,7 +79,47 @@ public sealed partial class RuleSet
     /// that nearly match, not with all rules. Nothing is allocated while the buffer has room.
     /// </summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
-    public void Match(in Attributes attributes, ref MatchBuffer matches) => MatchCounting(attributes, ref matches);
+    public void Match(in Attributes attributes, ref MatchBuffer matches)
+    {
+        if (HasOneReading(attributes))
+        {
+            MatchCounting(attributes, ref matches);
+            return;
+        }
+
+        var start = matches.Count;
+        MatchReadings(attributes, ref matches);
+        if (attributes.WithoutPathParameters() is { } bare)
+        {
+            MatchReadings(bare, ref matches);
+        }
+
+        matches.SortDistinct(start, matches.Count - start);
+    }
+
+    /// <summary>Whether a rule matches a request as it is written, and also without the parameters of its path.</summary>
+    /// <remarks>If other requests are refused, having a rule is an exemption, which no other spelling may earn.</remarks>
+    internal bool CoversEachReading(in Attributes attributes)
+    {
+        var matches = new MatchBuffer(stackalloc int[16]);
+        MatchCounting(attributes, ref matches);
+        var asWritten = matches.Count;
+        var bare = attributes.WithoutPathParameters();
+        if (bare is not null)
+        {
+            MatchCounting(bare.Value, ref matches);
+        }
+
+        var isCovered = asWritten > 0 && (bare is null || matches.Count > asWritten);
+        matches.Dispose();
+        return isCovered;
+    }
+
+    /// <summary>Whether <see cref="AttributesFor"/> can differ from the attributes of a request.</summary>
+    internal bool HasView(int index) => _views?[index] is not null;
+
+    /// <summary>Returns the attributes from which a rule makes its key, cost and plan; see <see cref="RuleView"/>.</summary>
+    internal Attributes AttributesFor(int index, in Attributes attributes) => _views?[index]?.Of(attributes) ?? attributes;
 
     /// <summary>Whether another rule overflows into this one.</summary>
     internal bool IsOverflowTarget(Rule rule) => _overflowTargets.Contains(rule.Id);
@@ -89,7 +139,7 @@ public sealed partial class RuleSet
         }
     }
 
-    /// <summary>The same as <see cref="Match"/>.</summary>
+    /// <summary>The same as <see cref="Match"/>, for one reading.</summary>
     /// <returns>The number of rules that were compared one by one. It is the cost of a match, apart from the look-ups.</returns>
     internal int MatchCounting(in Attributes attributes, ref MatchBuffer matches)
     {
@@ -116,6 +166,22 @@ public sealed partial class RuleSet
         return examined;
     }
 
+    private bool HasOneReading(in Attributes attributes) =>
+        attributes.Spellings == OtherSpellings.None || Tested.Of(attributes) == OtherSpellings.None;
+
+    /// <summary>Adds the matches under each combination of the differences that an application may ignore.</summary>
+    private void MatchReadings(in Attributes attributes, ref MatchBuffer matches)
+    {
+        var noticed = Tested.Of(attributes) & ~OtherSpellings.Parameters;
+        for (var ignored = OtherSpellings.None; ignored <= noticed; ignored++)
+        {
+            if (noticed.HasFlag(ignored))
+            {
+                MatchCounting(attributes.AsReading(ignored), ref matches);
+            }
+        }
+    }
+
     /// <summary>Returns the rules with patterns that fit these attributes. They are compiled when they are first needed.</summary>
     private CompiledRules CompiledFor(in Attributes attributes) =>
         attributes.Ignores == IgnoredSpelling.None ? _compiled : CompiledFor(attributes.Ignores);
@@ -123,6 +189,6 @@ public sealed partial class RuleSet
     private CompiledRules CompiledFor(IgnoredSpelling ignored)
     {
         ref var spelled = ref _spelled[(int)ignored];
-        return Volatile.Read(ref spelled) ?? (spelled = new(Rules.Select(rule => Spelling.Of(AsMatched(rule), ignored))));
+        return Volatile.Read(ref spelled) ?? (spelled = new(Rules.Select(AsMatched), _views, ignored));
     }
 }

@@ -92,7 +92,8 @@ internal sealed class RulePacer : Pacer
                 continue;
             }
 
-            var price = said.Rule.CostOf(_attributes, 1);
+            // Only the engine finds a cost in the parameters of a path.
+            var price = said.Rule.FindPrice(_attributes) ?? 1;
             if (price > 0)
             {
                 largest = Math.Min(largest, said.Limiter.Limit / price);

@@ -66,6 +66,23 @@ internal static class PathText
         return $"/{string.Join('/', kept)}{slash}";
     }
 
+    /// <summary>Cuts each segment at its first semicolon, as servlet containers do.</summary>
+    public static string WithoutParameters(string path)
+    {
+        var bare = new StringBuilder(path.Length);
+        var isParameter = false;
+        foreach (var c in path)
+        {
+            isParameter = c == ';' || (isParameter && c != '/');
+            if (!isParameter)
+            {
+                bare.Append(c);
+            }
+        }
+
+        return bare.ToString();
+    }
+
     public static string WithoutQuery(string target)
     {
         var end = target.AsSpan().IndexOfAny('?', '#');

@@ -56,7 +56,7 @@ internal static class KeyLength
             foreach (var index in matches.Items)
             {
                 var rule = rules.Rules[index];
-                Check(rule.KeyOf(attributes), $"The key that rule '{rule.Id}' forms from {path}attributes");
+                Check(rule.KeyOf(rules.AttributesFor(index, attributes)), $"The key that rule '{rule.Id}' forms from {path}attributes");
             }
         }
         finally

@@ -19,7 +19,8 @@ internal sealed class MatchKind : FieldKind<ValueList<Condition>>
 
     public override string Type => "mapping";
 
-    public override string Range => $"0 to {RuleLimits.MaxConditions} attributes, each with 1 to {RuleLimits.MaxPatterns} patterns";
+    public override string Range => $"0 to {RuleLimits.MaxConditions} attributes, each with 1 to {RuleLimits.MaxPatterns} patterns, "
+        + $"or up to {RuleLimits.MaxNetworks} addresses and networks";
 
     public override string Advice => "use a mapping of attributes to patterns";
 
@@ -169,9 +170,10 @@ internal sealed class MatchKind : FieldKind<ValueList<Condition>>
     private static void CheckPatterns(string path, ValueList<string>? patterns, bool isAddress, Action<string, string> add)
     {
         var count = patterns?.Count ?? 0;
-        if (count is 0 or > RuleLimits.MaxPatterns)
+        var others = count > RuleLimits.MaxPatterns ? patterns!.Count(pattern => !IsNetwork(pattern)) : count;
+        if (count is 0 or > RuleLimits.MaxNetworks || others > RuleLimits.MaxPatterns)
         {
-            add(path, $"there are {count} patterns; use 1 to {RuleLimits.MaxPatterns}");
+            add(path, $"there are {count} patterns; use 1 to {(count > 0 && others == 0 ? RuleLimits.MaxNetworks : RuleLimits.MaxPatterns)}");
             return;
         }
 
@@ -183,6 +185,8 @@ internal sealed class MatchKind : FieldKind<ValueList<Condition>>
             }
         }
     }
+
+    private static bool IsNetwork(string? pattern) => AddressBlock.LooksLikeBlock(pattern) || AddressBlock.TryParseAddress(pattern, out _);
 
     private static string? FaultOf(string pattern, bool isAddress) =>
         string.IsNullOrEmpty(pattern) ? $"is empty; use 1 to {RuleLimits.MaxPatternLength} characters"

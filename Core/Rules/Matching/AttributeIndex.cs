@@ -2,9 +2,9 @@ using Throttle.Core.Rules.Patterns;
 
 namespace Throttle.Core.Rules.Matching;
 
-/// <summary>The rules that are indexed by the values of one attribute.</summary>
-/// <param name="isAddress">Whether the values are addresses, which are looked up in canonical form.</param>
-internal sealed class AttributeIndex(bool isAddress)
+/// <summary>The rules, or the patterns of a condition, that are indexed by the values of one attribute.</summary>
+/// <param name="form">The form in which values are looked up.</param>
+internal sealed class AttributeIndex(ValueForm form)
 {
     private readonly Dictionary<string, List<int>> _exact = new(StringComparer.Ordinal);
     private readonly Dictionary<string, List<int>> _prefixes = new(StringComparer.Ordinal);
@@ -46,7 +46,7 @@ internal sealed class AttributeIndex(bool isAddress)
 
     public void Find(string value, ref MatchBuffer candidates)
     {
-        value = isAddress ? AddressText.Canonicalize(value) : value;
+        value = form.Normalize(value);
         if (_exact.TryGetValue(value, out var exact))
         {
             AddAll(exact, ref candidates);

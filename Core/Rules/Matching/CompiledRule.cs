@@ -11,16 +11,25 @@ internal sealed class CompiledRule
     // Whether the rule can match and excludes nothing, so that one check completes most matches.
     private readonly bool _isPlain;
 
-    public CompiledRule(Rule rule)
+    // The demands on the parameters of the path, which only the view knows. Most rules have none.
+    private readonly CompiledRule? _ofParameters;
+    private readonly RuleView? _view;
+
+    public CompiledRule(Rule rule, RuleView? view, IgnoredSpelling ignored)
     {
         _rule = rule;
-        Conditions = Compile(rule, ConditionKind.Matches);
-        _exclusions = [.. Compile(rule, ConditionKind.Not), .. Compile(rule, ConditionKind.Absent)];
-        _isPlain = CanMatch && _exclusions.Length == 0;
-        var needed = rule.Match.Where(condition => condition.Kind == ConditionKind.Present).Select(condition => condition.Attribute)
-            .Concat(rule.Key.Select(part => part.Attribute))
-            .Concat((rule.Cost.Terms ?? []).Select(term => term.Attribute));
-        Needed = [.. needed.Distinct(StringComparer.Ordinal)];
+        _view = view;
+        var parameters = view?.Parameters ?? [];
+        var ofParameters = rule.Match.ToLookup(
+            condition => condition.Kind is ConditionKind.Matches or ConditionKind.Not && parameters.Contains(condition.Attribute));
+        var own = ofParameters[false];
+        Conditions = Compile(own, ConditionKind.Matches, ignored);
+        _exclusions = [.. Compile(own, ConditionKind.Not, ignored), .. Compile(own, ConditionKind.Absent, ignored)];
+        var present = own.Where(condition => condition.Kind == ConditionKind.Present).Select(condition => condition.Attribute);
+        var counted = rule.Key.Select(part => part.Attribute).Concat((rule.Cost.Terms ?? []).Select(term => term.Attribute));
+        Needed = [.. present.Concat(counted.Except(parameters, StringComparer.Ordinal)).Distinct(StringComparer.Ordinal)];
+        _ofParameters = parameters.Length == 0 ? null : new(rule with { Match = [.. ofParameters[true]] }, view: null, ignored);
+        _isPlain = CanMatch && _exclusions.Length == 0 && _ofParameters is null;
         CostsOne = rule.Cost == Cost.One;
     }
 
@@ -39,7 +48,7 @@ internal sealed class CompiledRule
     {
         foreach (var condition in Conditions)
         {
-            if (attributes.Find(condition.Attribute) is not { } value || !condition.IsMatch(value))
+            if (attributes.Find(condition.Attribute) is not { } value || !condition.IsMatch(value, attributes))
             {
                 return false;
             }
@@ -53,7 +62,7 @@ internal sealed class CompiledRule
             }
         }
 
-        return _isPlain || (CanMatch && !IsExcluded(attributes));
+        return _isPlain || (CanMatch && !IsExcluded(attributes) && _ofParameters?.IsMatch(_view!.Of(attributes)) != false);
     }
 
     /// <summary>Counts the conditions and required attributes that hold before the first one that does not.</summary>
@@ -122,11 +131,11 @@ internal sealed class CompiledRule
             }
         }
 
-        return null;
+        return _ofParameters?.FindObstacle(_view!.Of(attributes));
     }
 
-    private static CompiledCondition[] Compile(Rule rule, ConditionKind kind) =>
-        [.. rule.Match.Where(condition => condition.Kind == kind).Select(condition => new CompiledCondition(condition))];
+    private static CompiledCondition[] Compile(IEnumerable<Condition> conditions, ConditionKind kind, IgnoredSpelling ignored) =>
+        [.. conditions.Where(condition => condition.Kind == kind).Select(condition => new CompiledCondition(condition, ignored))];
 
     private bool IsExcluded(in Attributes attributes)
     {

@@ -3,10 +3,14 @@ namespace Throttle.Core.Rules.Matching;
 /// <summary>The compiled rules of a set, and their index.</summary>
 internal sealed class CompiledRules
 {
-    public CompiledRules(IEnumerable<Rule> rules)
+    /// <param name="rules">The rules.</param>
+    /// <param name="views">The view of each rule; null if none has one.</param>
+    /// <param name="ignored">The differences in spelling that the patterns ignore.</param>
+    public CompiledRules(IEnumerable<Rule> rules, RuleView?[]? views, IgnoredSpelling ignored = IgnoredSpelling.None)
     {
-        All = [.. rules.Select(rule => new CompiledRule(rule))];
-        Index = RuleIndex.Build(All);
+        var spelled = ignored == IgnoredSpelling.None ? rules : rules.Select(rule => Spelling.Of(rule, ignored));
+        All = [.. spelled.Select((rule, i) => new CompiledRule(rule, views?[i], ignored))];
+        Index = RuleIndex.Build(All, ignored);
     }
 
     /// <summary>The rules, in the set's order.</summary>

@@ -33,9 +33,19 @@ internal static partial class DeadPatterns
         }
 
         var advice = AdviceFor(attribute, pattern, seesWritten);
+        if (advice is null && HasStarThatStops(attribute, pattern))
+        {
+            return $"has a slash, so its stars stop at slashes; for any text, write '{SingleStar().Replace(pattern, "**")}'";
+        }
+
         var verb = condition.Kind == ConditionKind.Not ? "excludes" : "matches";
         return advice is null ? null : $"{verb} no ordinary request; {advice}";
     }
+
+    /// <summary>A pattern such as <c>*example.com/*</c> is meant to find a text anywhere in a value, which has other slashes.</summary>
+    private static bool HasStarThatStops(string attribute, string pattern) =>
+        pattern is ['*', not ('*' or '/'), ..] && pattern.Contains('/', StringComparison.Ordinal)
+        && !Spelling.IsPath(attribute) && !Spelling.IsUserAgent(attribute) && !Spelling.IsHost(attribute);
 
     /// <summary>Envoy's front also tries a value as the client wrote it, if a pattern asks for that.</summary>
     private static bool SeesWrittenValue(Rule rule, Condition condition) =>
@@ -173,6 +183,9 @@ internal static partial class DeadPatterns
         var quoted = string.Join(", ", patterns.Select(pattern => $"'{pattern}'"));
         return patterns.Count == 1 ? quoted : $"[{quoted}]";
     }
+
+    [GeneratedRegex(@"(?<![*\\])\*(?!\*)", RegexOptions.None, Timeout.Infinite)]
+    private static partial Regex SingleStar();
 
     [GeneratedRegex(@"\\[\\?#%]", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex Escaped();

@@ -29,6 +29,13 @@ internal readonly record struct IndexKey(string Attribute, PatternKind Kind, str
             ? new IndexKey(attribute, PatternKind.Glob, MiddleIndex.StoredOf(pattern.Middle), default)
             : Of(attribute, pattern);
 
+    /// <summary>Returns the key that finds a pattern for the fewest values, among the patterns of one condition.</summary>
+    public static IndexKey OfLongestText(Pattern pattern)
+    {
+        IndexKey[] keys = [Of("", pattern), OfEnd("", pattern), OfMiddle("", pattern)];
+        return keys.MaxBy(key => key.Text.Length);
+    }
+
     /// <summary>Returns the key that matches any value of an attribute.</summary>
     public static IndexKey Presence(string attribute) => new(attribute, PatternKind.Prefix, "", default);
 }

@@ -13,11 +13,13 @@ internal sealed class Replacements
     // For each rule, the indexes of the rules that it names.
     private readonly int[][] _named;
 
-    private Replacements(ImmutableArray<Rule> rules, int[][] named) => (_rules, _named) = (rules, named);
+    private readonly RuleView?[]? _views;
+
+    private Replacements(ImmutableArray<Rule> rules, RuleView?[]? views, int[][] named) => (_rules, _views, _named) = (rules, views, named);
 
     /// <summary>Returns the replacements among valid rules; null if no rule names another.</summary>
-    public static Replacements? Of(ImmutableArray<Rule> rules, Func<string, int> indexOf) =>
-        rules.Any(rule => rule.InsteadOf.Count > 0) ? new(rules, [.. rules.Select(rule => rule.InsteadOf.Select(indexOf).ToArray())]) : null;
+    public static Replacements? Of(ImmutableArray<Rule> rules, RuleView?[]? views, Func<string, int> indexOf) =>
+        rules.Any(rule => rule.InsteadOf.Count > 0) ? new(rules, views, [.. rules.Select(rule => rule.InsteadOf.Select(indexOf).ToArray())]) : null;
 
     /// <summary>Moves the rules that apply to the front.</summary>
     /// <param name="matches">The matching rules, in order and without duplicates.</param>
@@ -88,8 +90,9 @@ internal sealed class Replacements
     }
 
     private bool CanReplace(int rule, int other, in Attributes attributes) =>
-        _rules[other].Mode != RuleMode.Enforce || IsEnforced(_rules[rule], attributes);
+        _rules[other].Mode != RuleMode.Enforce || IsEnforced(_rules[rule], _views?[rule], attributes);
 
-    private static bool IsEnforced(Rule rule, in Attributes attributes) =>
-        rule.Mode == RuleMode.Enforce && (rule.Percent == 100 || KeyShare.Contains(rule.KeyOf(attributes), rule.Percent));
+    private static bool IsEnforced(Rule rule, RuleView? view, in Attributes attributes) =>
+        rule.Mode == RuleMode.Enforce
+        && (rule.Percent == 100 || KeyShare.Contains(rule.KeyOf(view?.Of(attributes) ?? attributes), rule.Percent));
 }

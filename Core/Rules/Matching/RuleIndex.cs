@@ -10,20 +10,19 @@ internal sealed class RuleIndex
 {
     private readonly Dictionary<string, AttributeIndex> _attributes = new(StringComparer.Ordinal);
     private readonly List<int> _unconditional = [];
+    private readonly IgnoredSpelling _ignored;
 
     /// <summary>
     /// The number of rules that are compared with every request, because they are indexed by any value of an attribute, or not at all.
     /// </summary>
     public int CommonRules { get; private set; }
 
-    private RuleIndex()
-    {
-    }
+    private RuleIndex(IgnoredSpelling ignored) => _ignored = ignored;
 
-    public static RuleIndex Build(CompiledRule[] rules)
+    public static RuleIndex Build(CompiledRule[] rules, IgnoredSpelling ignored)
     {
         var sharers = CountSharers(rules);
-        var index = new RuleIndex();
+        var index = new RuleIndex(ignored);
         for (var i = 0; i < rules.Length; i++)
         {
             if (rules[i].CanMatch)
@@ -60,6 +59,11 @@ internal sealed class RuleIndex
             {
                 index.Find(value, ref candidates);
             }
+        }
+
+        foreach (var (name, alias) in attributes.MatchesAliases ? attributes.Aliases : [])
+        {
+            _attributes.GetValueOrDefault(name)?.Find(Spelling.OfValue(name, alias, _ignored), ref candidates);
         }
     }
 
@@ -152,7 +156,7 @@ internal sealed class RuleIndex
         {
             if (!_attributes.TryGetValue(key.Attribute, out var index))
             {
-                _attributes.Add(key.Attribute, index = new AttributeIndex(AddressText.IsAddressAttribute(key.Attribute)));
+                _attributes.Add(key.Attribute, index = new AttributeIndex(ValueForm.Of(key.Attribute, _ignored)));
             }
 
             index.Add(key, ruleIndex);

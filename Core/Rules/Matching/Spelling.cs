@@ -18,6 +18,13 @@ internal static class Spelling
     /// <summary>The same for a method.</summary>
     public static bool IsMethod(string attribute) => attribute is "method" or ":method" or "request.method";
 
+    /// <summary>Whether an attribute holds a user agent, whose slashes separate no segments.</summary>
+    public static bool IsUserAgent(string attribute) => attribute is "agent" or "user-agent" or "User-Agent" or "request.useragent";
+
+    /// <summary>Whether an attribute holds a route that patterns match in any case. Its value keeps its case in keys.</summary>
+    public static bool IsRouteInAnyCase(string attribute, IgnoredSpelling ignored) =>
+        attribute is "route" && ignored.HasFlag(IgnoredSpelling.PathCase);
+
     /// <summary>Returns the normalized value.</summary>
     public static string OfValue(string attribute, string value, IgnoredSpelling ignored)
     {
@@ -36,6 +43,7 @@ internal static class Spelling
 
     private static IEnumerable<string> OfPattern(string attribute, string pattern, IgnoredSpelling ignored) =>
         IsPath(attribute) ? OfPath(ignored.HasFlag(IgnoredSpelling.PathCase) ? Fold(pattern) : pattern, ignored)
+        : IsRouteInAnyCase(attribute, ignored) ? [Fold(pattern)]
         : ignored.HasFlag(IgnoredSpelling.Names) ? [OfName(attribute, pattern)]
         : [pattern];
 
@@ -51,7 +59,7 @@ internal static class Spelling
     /// Converts a text to lower case. ASP.NET Core's routing compares texts in upper case, and a few letters outside of ASCII only have
     /// their upper case in common. So those are converted to upper case first.
     /// </summary>
-    private static string Fold(string text) => (Ascii.IsValid(text) ? text : text.ToUpperInvariant()).ToLowerInvariant();
+    public static string Fold(string text) => (Ascii.IsValid(text) ? text : text.ToUpperInvariant()).ToLowerInvariant();
 
     /// <summary>Returns the pattern, and others for paths without the last slash if the pattern matches them with it.</summary>
     private static IEnumerable<string> OfPath(string pattern, IgnoredSpelling ignored)

@@ -5,10 +5,10 @@ namespace Throttle.Core.Rules.Patterns;
 /// <summary>Splits a pattern into its literal prefix and the parts from the first wildcard on.</summary>
 internal static class GlobParser
 {
-    public static (string Literal, List<GlobPart> Tail) Parse(string text, bool isPath)
+    public static (string Literal, List<GlobPart> Tail) Parse(string text, bool isPath, bool hasSegments = true)
     {
         // A pattern without a slash has no segments, so a star does not stop anywhere.
-        var hasSegments = text.Contains('/', StringComparison.Ordinal);
+        hasSegments &= text.Contains('/', StringComparison.Ordinal);
         var literal = new StringBuilder();
         var tail = new List<GlobPart>();
         var i = 0;
@@ -22,9 +22,10 @@ internal static class GlobParser
 
             if (isPath && PathParameter.StartsAt(text, i))
             {
-                tail.Add(new GlobPart(GlobPartKind.AnyCharacter));
+                var end = text.IndexOf('}', i);
+                tail.Add(new GlobPart(GlobPartKind.AnyCharacter, Parameter: text[(i + 1)..end]));
                 tail.Add(new GlobPart(GlobPartKind.AnySegment));
-                i = text.IndexOf('}', i) + 1;
+                i = end + 1;
                 continue;
             }
 

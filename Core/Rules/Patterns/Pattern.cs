@@ -32,7 +32,8 @@ internal sealed class Pattern
     /// <param name="text">The pattern.</param>
     /// <param name="isAddress">Whether the values are addresses in canonical form.</param>
     /// <param name="isPath">Whether the values are paths, so that the pattern can have a <see cref="PathParameter"/>.</param>
-    public static Pattern Parse(string text, bool isAddress = false, bool isPath = false)
+    /// <param name="hasSegments">Whether a slash in the pattern makes its single stars stop at slashes.</param>
+    public static Pattern Parse(string text, bool isAddress = false, bool isPath = false, bool hasSegments = true)
     {
         if (AddressBlock.LooksLikeBlock(text))
         {
@@ -41,7 +42,7 @@ internal sealed class Pattern
                 : throw new FormatException(error);
         }
 
-        var parts = GlobParser.Parse(text, isPath);
+        var parts = GlobParser.Parse(text, isPath, hasSegments);
         var literal = parts.Literal;
         if (parts.Tail.Count == 0)
         {

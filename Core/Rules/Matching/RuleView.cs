@@ -1,0 +1,118 @@
+using System.Collections.Immutable;
+using Throttle.Core.Rules.Patterns;
+
+namespace Throttle.Core.Rules.Matching;
+
+/// <summary>
+/// Gives the attributes from which one rule makes its key, cost and plan. They include the parameters of its path. A path or a method that
+/// matches only in another spelling has that spelling, so that it shares the bucket.
+/// </summary>
+internal sealed class RuleView
+{
+    private readonly PathView[] _paths;
+    private readonly CompiledCondition[] _methods;
+
+    private RuleView(string[] parameters, PathView[] paths, CompiledCondition[] methods)
+    {
+        Parameters = parameters;
+        _paths = paths;
+        _methods = methods;
+    }
+
+    /// <summary>The attributes that the rule reads, and that a pattern can supply.</summary>
+    public string[] Parameters { get; }
+
+    /// <summary>Returns the view of each rule, which is null for most; null if all are.</summary>
+    /// <param name="rules">Valid rules.</param>
+    /// <param name="chainOf">Returns the index of a rule, and those of the rules that may pay for it. These see what the first one sees.</param>
+    public static RuleView?[]? OfAll(ImmutableArray<Rule> rules, Func<int, IEnumerable<int>> chainOf)
+    {
+        var inherited = rules.Index()
+            .Where(head => head.Item.Overflow is not null)
+            .SelectMany(head => chainOf(head.Index).Skip(1), (head, target) => (Target: target, head.Item.Match))
+            .ToLookup(pair => pair.Target, pair => pair.Match);
+        RuleView?[] views = [.. rules.Select((rule, i) => Create(rule, rule.Match.Concat(inherited[i].SelectMany(match => match))))];
+        return Array.TrueForAll(views, view => view is null) ? null : views;
+    }
+
+    /// <summary>Returns the names in braces in the patterns that paths must match.</summary>
+    public static IEnumerable<string> ParametersOf(IEnumerable<Condition> conditions) =>
+        from condition in conditions
+        where condition.Kind == ConditionKind.Matches && Spelling.IsPath(condition.Attribute)
+        from pattern in condition.Patterns
+        where pattern.Contains('{', StringComparison.Ordinal)
+        from name in new PathTemplate(pattern).Parameters
+        select name;
+
+    /// <summary>Returns the attributes of a request as the rule counts them. Its own attributes come before parameters of their names.</summary>
+    public Attributes Of(in Attributes request)
+    {
+        if (Parameters.Length == 0 && request.Spellings == OtherSpellings.None)
+        {
+            return request;
+        }
+
+        var all = new List<(string Name, string Value)>(request.Count + Parameters.Length);
+        for (var i = 0; i < request.Count; i++)
+        {
+            all.Add(request[i]);
+        }
+
+        foreach (var view in _paths)
+        {
+            Replace(all, view.Attribute, view.Read(request, all));
+        }
+
+        foreach (var condition in _methods)
+        {
+            Replace(all, condition.Attribute, MatchingAliasOf(condition, request));
+        }
+
+        return request.WithValues([.. all]);
+    }
+
+    private static RuleView? Create(Rule rule, IEnumerable<Condition> conditions)
+    {
+        var counted = RuleNames.ReadBy(rule with { Match = [] }).ToList();
+        var read = RuleNames.ReadBy(rule);
+        string[] parameters = [.. ParametersOf(conditions).Intersect(read, StringComparer.Ordinal).Where(name => !Spelling.IsPath(name))];
+        if (parameters.Length == 0 && !counted.Exists(name => Spelling.IsPath(name) || Spelling.IsMethod(name)))
+        {
+            return null;
+        }
+
+        var matches = conditions.Where(condition => condition.Kind == ConditionKind.Matches).ToLookup(condition => condition.Attribute);
+        var paths =
+            from name in counted.Concat(matches.Select(ofName => ofName.Key)).Distinct(StringComparer.Ordinal)
+            where Spelling.IsPath(name)
+            select new PathView(name, matches[name].SelectMany(condition => condition.Patterns));
+        var methods =
+            from name in counted
+            where Spelling.IsMethod(name)
+            from condition in matches[name]
+            select new CompiledCondition(condition with { Patterns = [.. condition.Patterns.Select(text => text.ToUpperInvariant())] });
+        return new(parameters, [.. paths], [.. methods]);
+    }
+
+    /// <summary>Returns the alias by which a condition holds; null if it holds without one, or not at all.</summary>
+    private static string? MatchingAliasOf(in CompiledCondition condition, in Attributes request)
+    {
+        foreach (var (name, alias) in request.Aliases)
+        {
+            if (name == condition.Attribute && condition.IsMatch(alias) && !condition.IsMatch(request.Find(name)!))
+            {
+                return alias;
+            }
+        }
+
+        return null;
+    }
+
+    private static void Replace(List<(string Name, string Value)> all, string name, string? value)
+    {
+        if (value is not null)
+        {
+            all[all.FindIndex(item => item.Name == name)] = (name, value);
+        }
+    }
+}

@@ -1,0 +1,23 @@
+namespace Throttle.Core.Rules;
+
+/// <summary>Spelling differences that an application may or may not ignore. Unlike <see cref="IgnoredSpelling"/>, they change no value.</summary>
+/// <remarks>A rule applies if it would apply with any combination of them. So an exemption must hold with each. gRPC sends the numbers.</remarks>
+[Flags]
+internal enum OtherSpellings : byte
+{
+    None = 0,
+
+    /// <summary>The case of a path.</summary>
+    PathCase = 1,
+
+    /// <summary>A slash at the end of a path.</summary>
+    LastSlash = 2,
+
+    /// <summary>The rest of a path's segment from a semicolon on, which a servlet container drops.</summary>
+    Parameters = 4,
+
+    /// <summary>The differences between a value and its <see cref="Attributes.Aliases"/>.</summary>
+    Aliases = 8,
+
+    All = PathCase | LastSlash | Parameters | Aliases,
+}
