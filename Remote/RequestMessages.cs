@@ -1,4 +1,5 @@
 using Throttle.Core;
+using Throttle.Core.Rules;
 using Throttle.Remote.Messages;
 using Wire = Throttle.Remote.Protocol;
 
@@ -17,12 +18,18 @@ internal static class RequestMessages
             Cost = request.Cost,
             Wait = MessageTime.Write(request.MaxWait > MaxWait ? MaxWait : request.MaxWait),
             IgnoredSpelling = (uint)request.Attributes.Ignores,
+            OtherSpellings = (uint)(request.Attributes.Spellings & ~OtherSpellings.Aliases),
             WithGrants = true,
             Trial = request.IsTrial,
             WithoutOverflow = request.SkipsOverflow,
         };
         message.MoreRules.Add(request.Others.Select(part => part.Rule).OfType<string>());
         AddTo(message.Attributes, request.Attributes);
+        foreach (var (name, value) in request.Attributes.Aliases)
+        {
+            message.Aliases.Add(new Wire.Alias { Name = name, Value = value });
+        }
+
         if (request.Rule is { } rule)
         {
             message.Rule = rule;

@@ -8,8 +8,7 @@ namespace Throttle.Server.Replay;
 /// <param name="given">The proxies that the user has named; null to trust all private addresses.</param>
 internal sealed class RecordedClient(TrustedProxies? given)
 {
-    private static readonly TrustedProxies Private = TrustedProxies.Parse(
-        "127.0.0.0/8", "10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10", "169.254.0.0/16", "::1", "fc00::/7", "fe80::/10");
+    private static readonly TrustedProxies Private = TrustedProxies.Private;
 
     private string? _peer;
     private IPAddress? _peerAddress;

@@ -23,6 +23,7 @@ internal sealed class RecordedRequest(RequestForm form)
     private string? _unsplitLine;
     private string? _decodedPath;
     private string? _pathFault;
+    private string[]? _paths;
     private bool _hasRequest;
 
     /// <summary>Whether the instant and the request line, or the method, have been added, so that the rest of the line may be missing.</summary>
@@ -104,8 +105,8 @@ internal sealed class RecordedRequest(RequestForm form)
         }
 
         var at = At ?? throw new InvalidOperationException("No field has told the instant.");
-        var attributes = RequestReader.AttributesOf(_items, form.Ignored);
-        return new ReplayEntry(at, ReplayOp.Acquire, new ThrottleRequest(attributes))
+        Add(LoggedHeaders.UserAgent, Find(LoggedHeaders.Agent));
+        return new ReplayEntry(at, ReplayOp.Acquire, _paths is { Length: > 1 } ? ThrottleRequest.AllOf([.. _paths.Select(WithPath)]) : RequestOf(_items))
         {
             IsCutOff = isCutOff,
             PathFault = _pathFault,
@@ -122,6 +123,12 @@ internal sealed class RecordedRequest(RequestForm form)
 
         return instant is null ? $"'{LineText.Excerpt(value)}' is not a time; use {RecordedTime.Forms}" : null;
     }
+
+    private ThrottleRequest RequestOf(List<(string Name, string Value)> items) =>
+        new(RequestReader.ForAnyBackend(RequestReader.AttributesOf(items, form.Ignored), form.Spellings));
+
+    private ThrottleRequest WithPath(string path) =>
+        RequestOf(_items.ConvertAll(item => item.Name == AttributeNames.Path ? (item.Name, path) : item));
 
     private string? JoinTime(string? date, string? timeOfDay)
     {
@@ -185,13 +192,18 @@ internal sealed class RecordedRequest(RequestForm form)
 
     private string? AddTarget(string target)
     {
-        if (!NormalForm.TryPath(target, form.EncodedSlash, out var path, out var fault))
+        var readings = new PathReadings(target, form.EncodedSlash);
+        if (readings.Fault is { } fault)
         {
             _pathFault ??= $"the path is '{LineText.Excerpt(target)}', which {fault}";
-            path = RequestReader.PathOf(target);
         }
 
-        Add(AttributeNames.Path, path);
+        if (Find(AttributeNames.Path) is null)
+        {
+            _paths = readings.ReadAll(form.Spellings);
+            Add(AttributeNames.Path, _paths[0]);
+        }
+
         var mark = target.IndexOf('?', StringComparison.Ordinal);
         if (mark >= 0 && mark < target.Length - 1)
         {

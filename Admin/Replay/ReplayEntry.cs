@@ -11,7 +11,7 @@ public readonly record struct ReplayEntry(long At, ReplayOp Op, ThrottleRequest 
     /// <summary>Whether the line ends early, in a part that the request does not need.</summary>
     public bool IsCutOff { get; init; }
 
-    /// <summary>Why the path has no normal form, so that it is the one that an ASP.NET Core application would see; null where it has one.</summary>
+    /// <summary>Why the path has no normal form, so that the request counts under each of its readings; null where it has one.</summary>
     public string? PathFault { get; init; }
 
     /// <summary>The signs that the line was misread; null for none.</summary>

@@ -1,3 +1,4 @@
+using Throttle.AspNetCore.Requests;
 using Throttle.Core;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
@@ -77,6 +78,7 @@ internal sealed class ReplayRun(IThrottle throttle, RuleSet rules, VirtualTimePr
             return;
         }
 
+        decision = entry.Request.Others.Length == 0 ? decision : StrictestAnswers.Of(decision);
         totals.Add(entry, decision);
         if (entry.PathFault is { } fault)
         {

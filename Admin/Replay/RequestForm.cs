@@ -12,6 +12,9 @@ public sealed record RequestForm
     /// <summary>The differences in spelling that it ignores.</summary>
     public IgnoredSpelling Ignored { get; init; } = IgnoredSpelling.Names;
 
+    /// <summary>The differences in spelling of which it is unknown whether it ignores them.</summary>
+    internal OtherSpellings Spellings { get; init; } = OtherSpellings.All;
+
     /// <summary>The proxies in front of it; null if the user has not named them.</summary>
     public TrustedProxies? Proxies { get; init; }
 }

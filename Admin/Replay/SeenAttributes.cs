@@ -1,5 +1,6 @@
 using Throttle.Core;
 using Throttle.Core.Rules;
+using Throttle.Core.Rules.Matching;
 
 namespace Throttle.Server.Replay;
 
@@ -27,14 +28,17 @@ internal sealed class SeenAttributes(RuleSet rules)
     /// <summary>Returns a sentence for each rule that lacked an attribute which it needs, or all that it reads, in every line.</summary>
     public IEnumerable<string> Warnings()
     {
-        foreach (var rule in rules.Rules.Where(rule => rule.Mode != RuleMode.Off))
+        foreach (var rule in rules.Rules.Where(rule => rule.Mode != RuleMode.Off && !IsTargetOfPath(rule)))
         {
-            var read = RuleNames.ReadBy(rule).ToList();
-            var lacking = read.TrueForAll(_missing.Contains) ? read : [.. RuleNames.RequiredBy(rule).Where(_missing.Contains)];
+            var read = RuleNames.ReadBy(rule).Except(RuleView.ParametersOf(rule.Match), StringComparer.Ordinal).ToList();
+            var lacking = read.TrueForAll(_missing.Contains) ? read : [.. RuleNames.RequiredBy(rule).Intersect(read).Where(_missing.Contains)];
             if (lacking.Count > 0)
             {
                 yield return $"Rule '{rule.Id}' was not tested: no line has '{string.Join("' or '", lacking)}'.{Nearest.Hint(lacking[0].Trim(), _seen)}";
             }
         }
     }
+
+    /// <summary>The target of an overflow gets the parameters of the path from the rule that names it.</summary>
+    private bool IsTargetOfPath(Rule rule) => rules.IsOverflowTarget(rule) && rules.HasView(rules.IndexOf(rule.Id));
 }

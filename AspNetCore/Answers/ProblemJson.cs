@@ -22,16 +22,21 @@ public static class ProblemJson
             return Task.CompletedTask;
         }
 
-        if (problem.Status == StatusCodes.Status503ServiceUnavailable)
-        {
-            problem.RetryAfterTicks ??= Failure.RetryAfter.Ticks;
-            context.Response.Headers.RetryAfter = RateLimitFields.Seconds(problem.RetryAfterTicks.Value).ToString(CultureInfo.InvariantCulture);
-        }
-
+        SetRetryAfter(context.Response, problem);
         return JsonBody.WriteAsync(context, problem.Status!.Value, problem, Write, ContentType);
     }
 
     public static byte[] ToBytes(ApiProblem problem) => JsonSerializer.SerializeToUtf8Bytes(problem, ProblemJsonContext.Default.ApiProblem);
 
     public static void Write(Utf8JsonWriter writer, ApiProblem problem) => JsonSerializer.Serialize(writer, problem, ProblemJsonContext.Default.ApiProblem);
+
+    /// <summary>Says in a 503 when to try again.</summary>
+    internal static void SetRetryAfter(HttpResponse response, ApiProblem problem)
+    {
+        if (problem.Status == StatusCodes.Status503ServiceUnavailable)
+        {
+            problem.RetryAfterTicks ??= Failure.RetryAfter.Ticks;
+            response.Headers.RetryAfter = RateLimitFields.Seconds(problem.RetryAfterTicks.Value).ToString(CultureInfo.InvariantCulture);
+        }
+    }
 }

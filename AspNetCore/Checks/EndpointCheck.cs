@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.RateLimiting;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.Extensions.DependencyInjection;
@@ -9,6 +10,7 @@ using Throttle.AspNetCore.Requests;
 using Throttle.Core;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
+using Throttle.Core.Rules.Matching;
 using Throttle.Hosting.Checks;
 
 [assembly: StartCheck(typeof(Throttle.AspNetCore.Checks.EndpointCheck))]
@@ -34,6 +36,7 @@ internal sealed partial class EndpointCheck(IServiceProvider services) : IStartC
         if ((parts is not null || AttributeUses.IsKnownTo(typeof(ThrottleAttribute), Application) ? FindEndpoints(log) : []) is { } endpoints)
         {
             var faults = OfAttributes(parts, endpoints).Concat(endpoints.SelectMany(Replaced)).Concat(OfPipeline(parts, endpoints));
+            faults = parts is { HasMiddleware: true } ? faults.Concat(OfMatchingRules(endpoints)) : faults;
             foreach (var fault in faults.Distinct(StringComparer.Ordinal))
             {
                 LogFault(log, fault);
@@ -109,13 +112,33 @@ internal sealed partial class EndpointCheck(IServiceProvider services) : IStartC
         }
     }
 
+    private IEnumerable<string> OfMatchingRules(IReadOnlyList<Endpoint> endpoints)
+    {
+        var hasOwnLimiter = services.GetServices<IConfigureOptions<RateLimiterOptions>>().Any();
+        var exempt =
+            from endpoint in endpoints
+            where !hasOwnLimiter && endpoint.Metadata.GetMetadata<IThrottleMetadata>() is null
+            where endpoint.Metadata.GetMetadata<DisableRateLimitingAttribute>() is not null
+            select $"Endpoint '{endpoint.DisplayName}' is still limited, because DisableRateLimiting is for .NET's own limiter. Use DisableThrottle";
+        if (RulesInForce.Of(services) is not { } rules)
+        {
+            return exempt;
+        }
+
+        // The rules of a cluster may name the routes of other applications.
+        var coverage = new RuleCoverage(endpoints, services.GetRequiredService<IOptions<ThrottleMiddlewareOptions>>().Value);
+        var deadRoutes = services.GetService<IThrottle>() is { AnswersAtOnce: true } ? coverage.FindDeadRoutes(rules) : [];
+        return exempt.Concat(coverage.FindPartial(rules)).Concat(deadRoutes);
+    }
+
     /// <summary>Whether a rule would match requests if the middleware asked it.</summary>
     private bool MatchesRequests(Rule rule)
     {
         var options = services.GetRequiredService<IOptions<ThrottleMiddlewareOptions>>().Value;
-        var known = OfRequests.Concat(options.Headers);
+        var known = OfRequests.Concat(options.Headers).Concat(RuleView.ParametersOf(rule.Match));
         return rule is { OnlyByName: false, Mode: not RuleMode.Off, Limit: not (QueueSpec or UnlimitedSpec) }
-            && (options.Attributes is not null || RuleNames.RequiredBy(rule).All(name => known.Contains(name, StringComparer.OrdinalIgnoreCase)))
+            && (options.Attributes is not null || options.AttributesAsync is not null
+                || RuleNames.RequiredBy(rule).All(name => known.Contains(name, StringComparer.OrdinalIgnoreCase)))
             && !(services.GetService<Outgoing.Holds>() is not null && RuleNames.RequiredBy(rule).Contains(AttributeNames.Host, StringComparer.Ordinal));
     }
 }

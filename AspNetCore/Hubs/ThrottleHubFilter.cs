@@ -11,7 +11,8 @@ using Throttle.Core;
 namespace Throttle.AspNetCore.Hubs;
 
 /// <summary>Asks the rules before each invocation of a hub method. A refusal fails that invocation, and leaves the connection open.</summary>
-internal sealed class ThrottleHubFilter(IThrottle throttle, IOptions<ThrottleMiddlewareOptions> options, TimeProvider? time = null) : IHubFilter
+internal sealed class ThrottleHubFilter(IThrottle throttle, IOptions<ThrottleMiddlewareOptions> options, DecisionLog log, TimeProvider? time = null)
+    : IHubFilter
 {
     private readonly ConcurrentDictionary<(Type Hub, MethodInfo Method), (string Name, IThrottleMetadata? Limit)> _methods = new();
     private readonly ConditionalWeakTable<HubCallerContext, ConcurrentDictionary<string, (string?[] Rules, long At)>> _naming = [];
@@ -30,11 +31,17 @@ internal sealed class ThrottleHubFilter(IThrottle throttle, IOptions<ThrottleMid
         }
 
         await using var admission = new Admission(throttle, _time, options.Value.CountedStatuses.Keys);
-        var request = new ThrottleRequest(AttributesOf(caller, hub.Name, name), 1, options.Value.MaxWait);
+        var request = new ThrottleRequest(await AttributesOfAsync(caller, hub.Name, name).ConfigureAwait(false), 1, options.Value.MaxWait);
         var decision = await admission.AskAsync(request, rules, asked => throttle.AcquireAsync(asked, caller.ConnectionAborted)).ConfigureAwait(false);
         if (!decision.IsAllowed)
         {
+            log.Note(decision);
             throw new HubException(ApiProblem.Refused(decision).Detail, new ThrottleRefusedException(decision));
+        }
+
+        foreach (var (_, taken) in admission.Taken)
+        {
+            log.Note(taken);
         }
 
         await ReturnUncountedAsync(admission).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -68,20 +75,23 @@ internal sealed class ThrottleHubFilter(IThrottle throttle, IOptions<ThrottleMid
 
         return found.Rules;
 
-        async Task<string[]> MatchingAsync(string name) =>
-        [
-            .. (await throttle.PeekAsync(new(AttributesOf(caller, name, method), 0), caller.ConnectionAborted).ConfigureAwait(false)).Rules
-                .Where(answer => answer.Error is null || name.Length == 0).Select(answer => answer.Rule.Id),
-        ];
+        async Task<string[]> MatchingAsync(string name)
+        {
+            var attributes = await AttributesOfAsync(caller, name, method).ConfigureAwait(false);
+            var seen = await throttle.PeekAsync(new(attributes, 0), caller.ConnectionAborted).ConfigureAwait(false);
+            return [.. seen.Rules.Where(answer => answer.Error is null || name.Length == 0).Select(answer => answer.Rule.Id)];
+        }
     }
 
     /// <summary>Returns the nearest attribute of a hub or a method. Inherited ones come last.</summary>
     private static IThrottleMetadata? LimitOf(MemberInfo member) => member.GetCustomAttributes(inherit: true).OfType<IThrottleMetadata>().FirstOrDefault();
 
-    private Attributes AttributesOf(HubCallerContext caller, string hub, string method)
+    private async ValueTask<Attributes> AttributesOfAsync(HubCallerContext caller, string hub, string method)
     {
         var http = caller.GetHttpContext() ?? new DefaultHttpContext { User = caller.User ?? new() };
-        return RequestAttributes.Make(
-            [("hub", hub), ("hub-method", method), ("connection", caller.ConnectionId), .. RequestAttributes.Of(http, options.Value)], options.Value.Ignored);
+
+        // The calls of a connection share its context, and may run side by side.
+        var awaited = await AwaitedAttributes.FindAsync(http, options.Value).ConfigureAwait(false);
+        return RequestAttributes.Of(http, options.Value, [("hub", hub), ("hub-method", method), ("connection", caller.ConnectionId), .. awaited]);
     }
 }

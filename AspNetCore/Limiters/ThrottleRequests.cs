@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.RateLimiting;
 using Throttle.AspNetCore.Answers;
 using Throttle.AspNetCore.Requests;
 using Throttle.Core;
+using Throttle.Core.Local;
 
 namespace Throttle.AspNetCore.Limiters;
 
@@ -27,6 +28,16 @@ public static class ThrottleRequests
         IThrottle throttle, ThrottleMiddlewareOptions? requests = null, ThrottleRateLimiterOptions? options = null)
     {
         requests ??= new();
+        if (requests.AttributesAsync is not null)
+        {
+            throw new ArgumentException("A RateLimiter cannot await AttributesAsync; use Attributes, or UseThrottle.", nameof(requests));
+        }
+
+        if (throttle is LocalThrottle local)
+        {
+            requests.FindRules ??= () => local.Rules.Current;
+        }
+
         var result = new ThrottleMiddlewareOptionsValidator().Validate(null, requests);
         return result.Failed
             ? throw new ArgumentException(result.FailureMessage, nameof(requests))
@@ -44,7 +55,7 @@ public static class ThrottleRequests
         if (rejected.Lease.TryGetMetadata(ThrottleMetadata.Decision, out var decision) && decision is { IsAllowed: false })
         {
             RateLimitFields.Set(rejected.HttpContext.Response.Headers, decision);
-            await ProblemJson.WriteAsync(rejected.HttpContext, ApiProblem.Refused(decision)).ConfigureAwait(false);
+            await ApplicationProblems.WriteAsync(rejected.HttpContext, ApiProblem.Refused(decision)).ConfigureAwait(false);
         }
     }
 }

@@ -6,7 +6,7 @@ using Throttle.Core;
 namespace Throttle.AspNetCore.Requests;
 
 /// <summary>Writes the decisions of a request into its response: the header fields, and the whole answer to a refusal.</summary>
-internal sealed class AnswerWriter(ThrottleMiddlewareOptions options, TimeProvider time)
+internal sealed class AnswerWriter(ThrottleMiddlewareOptions options, TimeProvider time, DecisionLog log)
 {
     /// <summary>Notes a decision for the header fields, and for the rest of the pipeline.</summary>
     public ThrottleFeature Note(HttpContext context, string? rule, Decision decision)
@@ -24,10 +24,11 @@ internal sealed class AnswerWriter(ThrottleMiddlewareOptions options, TimeProvid
     /// <summary>Answers a refusal.</summary>
     public Task RefuseAsync(HttpContext context, string? rule, Decision decision)
     {
+        log.Note(decision);
         SetFields(context, Note(context, rule, decision));
         if (options.OnRefused is not { } answer)
         {
-            return ProblemJson.WriteAsync(context, ApiProblem.Refused(decision));
+            return ApplicationProblems.WriteAsync(context, ApiProblem.Refused(decision));
         }
 
         context.Response.StatusCode = ApiProblem.StatusOf(decision);

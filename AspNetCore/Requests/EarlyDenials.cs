@@ -61,7 +61,12 @@ internal sealed class EarlyDenials(IOptions<ThrottleMiddlewareOptions> options, 
         }
 
         // Middleware may set the status and still pass the request on to the limit.
-        var counting = new Lazy<Task<Decision?>>(() => Gate.Logins.AskAsync(new(attributes), ThrottleFeature.NotAsked(context, rules), status));
+        var counting = new Lazy<Task<Decision?>>(async () =>
+        {
+            var awaited = await AwaitedAttributes.OfDeniedAsync(context, options.Value).ConfigureAwait(false);
+            var all = awaited.Length == 0 ? attributes : attributes.Behind(awaited);
+            return await Gate.Logins.AskAsync(new(all), ThrottleFeature.NotAsked(context, rules), status).ConfigureAwait(false);
+        });
 
         // Middleware that has kept the original body can start the response by itself.
         context.Response.OnStarting(async () =>

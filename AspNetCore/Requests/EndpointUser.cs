@@ -14,17 +14,17 @@ internal static class EndpointUser
     /// <summary>
     /// Reads something of a request while it has that user. A scheme keeps its result, so authorization does not check the credentials again.
     /// </summary>
-    public static ValueTask<T> WithUserAsync<T>(HttpContext context, Func<HttpContext, T> read) =>
+    public static ValueTask<T> WithUserAsync<T>(HttpContext context, Func<HttpContext, ValueTask<T>> read) =>
         context.Features.Get<IAuthenticationFeature>() is not null && context.User.Identity?.IsAuthenticated != true && context.GetEndpoint() is { } endpoint
             ? AuthenticateAsync(context, endpoint.Metadata, read)
-            : new(read(context));
+            : read(context);
 
     /// <summary>Whether the credentials of a request were checked, and are missing or wrong for an endpoint that needs a user.</summary>
     public static async ValueTask<bool> LacksUserAsync(HttpContext context) =>
         context.Features.Get<IAuthenticationFeature>() is not null
         && context.GetEndpoint()?.Metadata is { } metadata && metadata.GetMetadata<IAllowAnonymous>() is null
         && await PolicyOfAsync(context, metadata).ConfigureAwait(false) is not null
-        && await WithUserAsync(context, static http => http.User.Identity?.IsAuthenticated != true).ConfigureAwait(false);
+        && await WithUserAsync(context, static http => ValueTask.FromResult(http.User.Identity?.IsAuthenticated != true)).ConfigureAwait(false);
 
     private static async ValueTask<AuthorizationPolicy?> PolicyOfAsync(HttpContext context, EndpointMetadataCollection metadata) =>
         context.RequestServices.GetService<IAuthorizationPolicyProvider>() is { } policies
@@ -32,7 +32,7 @@ internal static class EndpointUser
                 policies, metadata.GetOrderedMetadata<IAuthorizeData>(), metadata.GetOrderedMetadata<AuthorizationPolicy>()).ConfigureAwait(false)
             : null;
 
-    private static async ValueTask<T> AuthenticateAsync<T>(HttpContext context, EndpointMetadataCollection metadata, Func<HttpContext, T> read)
+    private static async ValueTask<T> AuthenticateAsync<T>(HttpContext context, EndpointMetadataCollection metadata, Func<HttpContext, ValueTask<T>> read)
     {
         var anonymous = context.User;
         try
@@ -43,7 +43,7 @@ internal static class EndpointUser
                 await evaluator.AuthenticateAsync(policy, context).ConfigureAwait(false);
             }
 
-            return read(context);
+            return await read(context).ConfigureAwait(false);
         }
         finally
         {

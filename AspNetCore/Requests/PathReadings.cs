@@ -1,10 +1,14 @@
 using System.Text.RegularExpressions;
+using Throttle.Core.Rules;
 using static Throttle.Core.Text.PathText;
 
 namespace Throttle.AspNetCore.Requests;
 
 /// <summary>The paths that applications make of one target: <c>/a%2Fb</c> has one segment for some, and two for others.</summary>
-/// <remarks>An application takes or omits each of up to six steps. The bits of a reading's number select the steps.</remarks>
+/// <remarks>
+/// An application takes or omits each of up to six steps. The bits of a reading's number select the steps.
+/// The readings of a servlet container follow, which drops the parameters of each segment first.
+/// </remarks>
 internal sealed partial class PathReadings
 {
     private const string Slash = "%2F";
@@ -13,17 +17,26 @@ internal sealed partial class PathReadings
     private readonly List<Func<string, string>> _steps = [];
     private readonly string? _only;
     private readonly string _written = "";
+    private readonly PathReadings? _withoutParameters;
 
     /// <param name="target">Any text that a client wrote.</param>
     /// <param name="encodedSlash">The application's reading of <c>%2F</c>; both count unless it is Keep or Split.</param>
     public PathReadings(string target, EncodedSlash encodedSlash = default)
     {
-        if (WrittenPath.TryRead(target, encodedSlash, out _only, out _))
+        // Rules drop the parameters of a normal path themselves. That is too late if they hide a dot segment or an encoded slash.
+        var written = WithoutQuery(target);
+        if (written.Contains(';', StringComparison.Ordinal) && (written.Contains('%', StringComparison.Ordinal) || written.Contains("..", StringComparison.Ordinal)))
+        {
+            _withoutParameters = new(WithoutParameters(written), encodedSlash);
+        }
+
+        if (WrittenPath.TryRead(target, encodedSlash, out _only, out var fault))
         {
             return;
         }
 
-        _written = Escape().Replace(WithoutHost(WithoutQuery(target)), escape => escape.Value.ToUpperInvariant());
+        Fault = fault;
+        _written = Escape().Replace(WithoutHost(written), escape => escape.Value.ToUpperInvariant());
         _written = _written.Replace("%2E", ".", StringComparison.Ordinal);
         if (encodedSlash == EncodedSlash.Split)
         {
@@ -45,12 +58,31 @@ internal sealed partial class PathReadings
         AddStep(hasDots, WithSingleSlashes);
     }
 
-    /// <summary>The number of readings, 1 to 64. Some of them may be equal.</summary>
-    public int Count => 1 << _steps.Count;
+    /// <summary>Why the target has no normal form, as the rest of a sentence that starts with "which"; null if it has one.</summary>
+    public string? Fault { get; }
+
+    private int OwnCount => 1 << _steps.Count;
+
+    /// <summary>Returns the number of readings, 1 to 128. Some of them may be equal.</summary>
+    public int CountUnder(OtherSpellings spellings) =>
+        OwnCount + (spellings.HasFlag(OtherSpellings.Parameters) ? _withoutParameters?.OwnCount ?? 0 : 0);
+
+    /// <summary>Returns the different readings, first that of ASP.NET Core.</summary>
+    public string[] ReadAll(OtherSpellings spellings)
+    {
+        var count = CountUnder(spellings);
+        return count == 1 ? [Read(0)] : [.. Enumerable.Range(0, count).Select(Read).Distinct(StringComparer.Ordinal)];
+    }
 
     /// <summary>Returns a reading in its normal form. Reading 0 is that of ASP.NET Core, and they repeat after the last.</summary>
     public string Read(int reading)
     {
+        reading %= CountUnder(OtherSpellings.Parameters);
+        if (reading >= OwnCount)
+        {
+            return _withoutParameters!.Read(reading - OwnCount);
+        }
+
         if (_only is not null)
         {
             return _only;

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Routing;
+using Throttle.AspNetCore.Endpoints;
 using Throttle.Core;
 using Throttle.Core.Rules;
 
@@ -9,9 +9,11 @@ namespace Throttle.AspNetCore.Requests;
 /// <summary>Makes attributes of requests.</summary>
 public static class RequestAttributes
 {
-    /// <summary>Those of a request.</summary>
+    private static readonly KeyPart Credentials = new("authorization");
+
+    /// <summary>Those of a request. They include those of <c>AttributesAsync</c> only after the middleware has awaited them.</summary>
     /// <exception cref="BadHttpRequestException">A value is longer than <see cref="AttributeNames.MaxValueLength"/>.</exception>
-    public static Attributes Of(HttpContext context, ThrottleMiddlewareOptions options) => Of(context, options, hasOwn: true);
+    public static Attributes Of(HttpContext context, ThrottleMiddlewareOptions options) => Of(context, options, first: [], hasOwn: true);
 
     /// <summary>Those of a request that was denied; null if a value is too long, so that it would get 400 with any credentials.</summary>
     internal static Attributes? OfDenied(HttpContext context, ThrottleMiddlewareOptions options)
@@ -25,7 +27,7 @@ public static class RequestAttributes
             catch (Exception e) when (e is not OutOfMemoryException)
             {
                 // The application's own code may expect a user, because only authorized requests have reached it otherwise.
-                return Of(context, options, hasOwn: false);
+                return Of(context, options, first: [], hasOwn: false);
             }
         }
         catch (BadHttpRequestException)
@@ -34,27 +36,34 @@ public static class RequestAttributes
         }
     }
 
-    private static Attributes Of(HttpContext context, ThrottleMiddlewareOptions options, bool hasOwn)
+    /// <summary>Those of a request, behind some that replace all others of their names.</summary>
+    internal static Attributes Of(
+        HttpContext context, ThrottleMiddlewareOptions options, ReadOnlySpan<(string Name, string Value)> first, bool hasOwn = true)
     {
-        var all = new List<(string Name, string Value)>(6 + options.Headers.Count);
-        foreach (var (name, value) in (hasOwn ? options.Attributes?.Invoke(context) : null) ?? [])
-        {
-            Add(all, name ?? throw new InvalidOperationException("options.Attributes has returned an attribute without a name."), value);
-        }
-
+        var all = new List<(string Name, string Value)>(6 + options.Headers.Count + first.Length);
+        all.AddRange(first);
+        all.AddRange(options.AttributesAsync is null ? [] : AwaitedAttributes.Of(context) ?? []);
+        AddOwn(all, options, hasOwn ? options.Attributes?.Invoke(context)! : null);
+        var ownCount = all.Count;
         var request = context.Request;
+        var form = EndpointForm.Of(context.GetEndpoint());
         all.Add((AttributeNames.Ip, ClientOf(context, options.Proxies, options.ProxyFields)));
         all.Add((AttributeNames.Method, NormalForm.MethodOf(request.Method) ?? request.Method));
         all.Add((AttributeNames.Path, NormalForm.PathOf(request.PathBase.Add(request.Path))));
         Add(all, AttributeNames.Host, HostOf(request));
         Add(all, AttributeNames.User, hasOwn ? options.User(context) : null);
-        Add(all, AttributeNames.Route, RouteOf(context.GetEndpoint()));
+        Add(all, AttributeNames.Route, options.ExactSpellings ? form?.Pattern : form?.Route);
         foreach (var header in options.Headers)
         {
             AddHeader(all, request.Headers, header, header.ToLowerInvariant());
         }
 
-        return Make(all, options.Ignored);
+        if (options.FindRules?.Invoke() is { } rules)
+        {
+            LoggedHeaders.Add(all, request.Headers, rules);
+        }
+
+        return RequestAliases.AddTo(Make(all, options.Ignored), request, options, ownCount);
     }
 
     /// <summary>Attributes of what a client sent, all values whole.</summary>
@@ -82,16 +91,29 @@ public static class RequestAttributes
     {
         if (headers.TryGetValue(header, out var value))
         {
-            all.Add((name, value.ToString()));
+            // A key knows the scheme of credentials by the attribute's name, which forward auth can change.
+            var isRenamed = header.Equals("Authorization", StringComparison.OrdinalIgnoreCase) && name != Credentials.Attribute;
+            all.Add((name, isRenamed ? Credentials.Normalize(value.ToString()) : value.ToString()));
         }
     }
 
     /// <summary>The host; null where there is none. Of the header itself: the request's property throws where the encoding is faulty.</summary>
     public static string? HostOf(HttpRequest request) => NormalForm.HostOf(request.Headers.Host);
 
-    /// <summary>The pattern as it is written, with the slash that controllers leave out.</summary>
-    private static string? RouteOf(Endpoint? endpoint) =>
-        (endpoint as RouteEndpoint)?.RoutePattern.RawText is { } pattern ? $"/{pattern.TrimStart('/')}" : null;
+    /// <summary>Adds those of the application's own attributes that have a value.</summary>
+    internal static void AddOwn(
+        List<(string Name, string Value)> all, ThrottleMiddlewareOptions options, IEnumerable<(string Name, string? Value)>? own)
+    {
+        const int MostNames = 100;
+        foreach (var (name, value) in own ?? [])
+        {
+            Add(all, name ?? throw new InvalidOperationException("options.Attributes has returned an attribute without a name."), value);
+            if (value is null && !options.NamesWithoutValue.ContainsKey(name) && options.NamesWithoutValue.Count < MostNames)
+            {
+                options.NamesWithoutValue[name] = true;
+            }
+        }
+    }
 
     private static void Add(List<(string Name, string Value)> all, string name, string? value)
     {

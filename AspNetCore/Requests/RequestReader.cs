@@ -17,11 +17,24 @@ internal static class RequestReader
     public static Attributes AttributesOf(List<(string Name, string Value)> all, IgnoredSpelling ignored) =>
         AttributesBuilder.Create(CollectionsMarshal.AsSpan(all)).Ignoring(ignored).BoundInKeys();
 
-    /// <summary>Returns the path of any target, as an ASP.NET Core application reads it.</summary>
-    public static string PathOf(string target) => new PathReadings(target).Read(0);
+    /// <summary>Lets a request to an unknown backend count under other spellings. The alias of the method HEAD is GET.</summary>
+    public static Attributes ForAnyBackend(in Attributes attributes, OtherSpellings spellings)
+    {
+        for (var i = 0; i < attributes.Count && spellings.HasFlag(OtherSpellings.Aliases); i++)
+        {
+            var (name, value) = attributes[i];
+            if (value == HttpMethods.Head && Spelling.IsMethod(name))
+            {
+                return attributes.WithSpellings(spellings, [(name, HttpMethods.Get)]);
+            }
+        }
+
+        return attributes.WithSpellings(spellings);
+    }
 
     /// <summary>Returns the number of ways in which applications read a value. Only an ambiguous path has more than one.</summary>
-    public static int CountReadings(string name, string written) => IsPath(name, written) ? new PathReadings(written).Count : 1;
+    public static int CountReadings(string name, string written, OtherSpellings spellings) =>
+        IsPath(name, written) ? new PathReadings(written).CountUnder(spellings) : 1;
 
     /// <summary>Returns the normal form of a value. Other values than paths, hosts, methods and addresses stay as they are.</summary>
     /// <param name="name">Our name for the part of the request, or that of HTTP/2, or that of Envoy's attributes.</param>

@@ -8,8 +8,15 @@ using Throttle.Hosting.Engines;
 namespace Throttle.AspNetCore.Requests;
 
 /// <summary>Finds the rules by which the application's throttle decides.</summary>
-internal static class RulesInForce
+internal sealed class RulesInForce(IServiceProvider application)
 {
+    private readonly Lock _gate = new();
+    private volatile RuleSet? _announced;
+    private volatile bool _isFollowing;
+
+    /// <summary>The present rules; null if they are not known. It is fast enough for each request.</summary>
+    public RuleSet? Current => _isFollowing ? _announced : Follow();
+
     /// <summary>
     /// Returns their source; null if this process does not have it. Beside a remote throttle, the rules of <c>AddThrottle</c> are not in force.
     /// </summary>
@@ -41,6 +48,31 @@ internal static class RulesInForce
         {
             // A cluster's rules have not come yet.
             return null;
+        }
+    }
+
+    /// <summary>Asking a cluster's rules before they have come would cost each request an exception.</summary>
+    private RuleSet? Follow()
+    {
+        var rules = SourceOf(application);
+        lock (_gate)
+        {
+            if (!_isFollowing)
+            {
+                rules?.Changed += Take;
+                Take(Of(application));
+                _isFollowing = true;
+            }
+        }
+
+        return _announced;
+    }
+
+    private void Take(RuleSet? set)
+    {
+        lock (_gate)
+        {
+            _announced = set ?? _announced;
         }
     }
 }

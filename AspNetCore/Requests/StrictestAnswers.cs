@@ -1,7 +1,7 @@
 using Throttle.Core;
 using Throttle.Core.Engine;
 
-namespace Throttle.Server.ForwardAuth;
+namespace Throttle.AspNetCore.Requests;
 
 /// <summary>A rule can have a bucket for each reading of a path, but the header fields name it once.</summary>
 internal static class StrictestAnswers

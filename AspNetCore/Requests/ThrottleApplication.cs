@@ -43,6 +43,10 @@ public static class ThrottleApplication
         services.TryAddEnumerable(ServiceDescriptor.Singleton<MatcherPolicy, ThrottleEndpointPolicy>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IStartupFilter, EndpointRules>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IStartupFilter, EarlyDenials>());
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IStartupFilter, PathBases>());
+        services.TryAddSingleton<RulesInForce>();
+        services.TryAddSingleton<DecisionLog>();
+        services.TryAddSingleton<RequestCheck>();
         return services;
     }
 
@@ -100,7 +104,14 @@ public static class ThrottleApplication
     private static void Configure(ThrottleMiddlewareOptions options, Action<ThrottleMiddlewareOptions> configure)
     {
         var earlier = options.Attributes;
+        var earlierAsync = options.AttributesAsync;
         configure(options);
+        if (earlierAsync is not null && options.AttributesAsync is { } laterAsync && laterAsync != earlierAsync)
+        {
+            options.AttributesAsync = async context =>
+                [.. await laterAsync(context).ConfigureAwait(false), .. await earlierAsync(context).ConfigureAwait(false)];
+        }
+
         if (earlier is not null && options.Attributes is { } later && later != earlier)
         {
             options.Attributes = context => later(context).Concat(earlier(context));

@@ -23,6 +23,9 @@ internal sealed class ThrottleGate
     private readonly ILogger _log;
     private readonly ICollection<string>? _askedApart;
     private readonly RuleDirections? _directions;
+    private readonly RulesInForce _rules;
+    private readonly RequestCheck _check;
+    private readonly DecisionLog _decisions;
 
     public ThrottleGate(
         IThrottle throttle,
@@ -30,12 +33,19 @@ internal sealed class ThrottleGate
         RegisteredParts parts,
         IMeterFactory meters,
         ILogger<ThrottleGate> log,
+        RulesInForce rules,
+        RequestCheck check,
+        DecisionLog decisions,
         TimeProvider? time = null,
         RuleDirections? directions = null)
     {
         _directions = directions;
+        _rules = rules;
+        _check = check;
+        _decisions = decisions;
+        options.Value.FindRules = () => rules.Current;
         (_throttle, _options, _parts, _log, _time) = (throttle, options.Value, parts, log, time ?? TimeProvider.System);
-        (_metrics, Answers, Logins) = (new(meters, _time), new(_options, _time), new(throttle, _options.CountedStatuses));
+        (_metrics, Answers, Logins) = (new(meters, _time), new(_options, _time, decisions), new(throttle, _options.CountedStatuses));
 
         // Without the scope refund, a server takes back only whole decisions.
         _askedApart = IRemoteThrottle.IsRemote(throttle) ? _options.CountedStatuses.Keys : null;
@@ -54,7 +64,7 @@ internal sealed class ThrottleGate
             return next(context);
         }
 
-        var rules = ThrottleFeature.NotAsked(context, NamedRules.Of(context, _parts));
+        var rules = ThrottleFeature.NotAsked(context, PageRules.ForMethod(context, NamedRules.Of(context, _parts), _rules));
         return Logins.AreCounted && NamedRules.IsHubTransport(context, _parts)
             ? PassUnlessLockedOutAsync(context, rules, next)
             : PassAsync(context, rules, next);
@@ -76,9 +86,15 @@ internal sealed class ThrottleGate
     }
 
     private async Task<Decision?> FindLockoutAsync(HttpContext context, int? status) =>
-        await EndpointUser.WithUserAsync(context, http => RequestAttributes.OfDenied(http, _options)).ConfigureAwait(false) is { } attributes
+        await EndpointUser.WithUserAsync(context, AttributesOfDeniedAsync).ConfigureAwait(false) is { } attributes
             ? await Logins.AskAsync(new(attributes), ThrottleFeature.NotAsked(context, NamedRules.OfEndpoint(context)), status).ConfigureAwait(false)
             : null;
+
+    private async ValueTask<Attributes?> AttributesOfDeniedAsync(HttpContext context)
+    {
+        await AwaitedAttributes.OfDeniedAsync(context, _options).ConfigureAwait(false);
+        return RequestAttributes.OfDenied(context, _options);
+    }
 
     /// <summary>Answers a refusal. It can show whether the request has a user, so a request that authorization would deny counts as a failed login.</summary>
     private async Task RefuseAsync(HttpContext context, string? rule, Decision refusal)
@@ -134,6 +150,7 @@ internal sealed class ThrottleGate
         foreach (var (rule, decision) in admission.Taken)
         {
             _directions?.NoteIncoming(rule, decision);
+            _decisions.Note(decision);
             var feature = Answers.Note(context, rule, decision);
             if (_options.CountedStatuses.Count > 0 && decision.Rules.Any(answer => _options.CountedStatuses.ContainsKey(answer.Rule.Id)))
             {
@@ -149,7 +166,8 @@ internal sealed class ThrottleGate
     {
         try
         {
-            var request = await EndpointUser.WithUserAsync(context, RequestOf).ConfigureAwait(false);
+            var request = await EndpointUser.WithUserAsync(context, RequestOfAsync).ConfigureAwait(false);
+            _check.Run(context, request.Attributes, rules);
             return await admission.AskAsync(request, rules, asked => AcquireAsync(asked, context.RequestAborted)).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
@@ -161,13 +179,13 @@ internal sealed class ThrottleGate
         }
         catch (BadHttpRequestException e)
         {
-            await ProblemJson.WriteAsync(context, ApiProblem.TooLong(e)).ConfigureAwait(false);
+            await ApplicationProblems.WriteAsync(context, ApiProblem.TooLong(e)).ConfigureAwait(false);
             return null;
         }
         catch (ArgumentException e) when (e is not UnknownRuleException and not ArgumentNullException)
         {
             // Only a cost attribute that is not a number remains: everything else was checked.
-            await ProblemJson.WriteAsync(context, ApiProblem.Misuse(e)).ConfigureAwait(false);
+            await ApplicationProblems.WriteAsync(context, ApiProblem.Misuse(e)).ConfigureAwait(false);
             return null;
         }
     }
@@ -183,6 +201,15 @@ internal sealed class ThrottleGate
 
         var asking = _throttle.AcquireAsync(request, cancellationToken);
         return asking.IsCompleted || _options.MaxWait == TimeSpan.Zero ? asking : _metrics.WaitAsync(asking, request.Rule);
+    }
+
+    private ValueTask<ThrottleRequest> RequestOfAsync(HttpContext context) =>
+        _options.AttributesAsync is null ? new(RequestOf(context)) : AwaitRequestAsync(context);
+
+    private async ValueTask<ThrottleRequest> AwaitRequestAsync(HttpContext context)
+    {
+        await AwaitedAttributes.LoadAsync(context, _options).ConfigureAwait(false);
+        return RequestOf(context);
     }
 
     private ThrottleRequest RequestOf(HttpContext context)

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Security.Claims;
 using Microsoft.AspNetCore.Http;
 using Throttle.AspNetCore.Answers;
@@ -32,6 +33,19 @@ public sealed class ThrottleMiddlewareOptions
 
     /// <summary>Adds attributes. They replace others of the same name, and one whose value is null is left out. Null for none.</summary>
     public Func<HttpContext, IEnumerable<(string Name, string Value)>>? Attributes { get; set; }
+
+    /// <summary>
+    /// Adds attributes that must be awaited, such as a field of the body or a plan from a database. They replace others of the same name,
+    /// and one whose value is null is left out. Null for none.
+    /// </summary>
+    /// <remarks>It runs before the limit, for refused requests, too. To read the body, call <c>EnableBuffering</c>, and rewind it.</remarks>
+    public Func<HttpContext, ValueTask<IEnumerable<(string Name, string? Value)>>>? AttributesAsync { get; set; }
+
+    /// <summary>
+    /// Whether rules see only the path and the method that a request has; false by default. They then miss a path with or without its base,
+    /// HEAD for GET, <c>;parameters</c> and <c>007</c> for <c>7</c>, and all actions under one pattern have the same <c>route</c>.
+    /// </summary>
+    public bool ExactSpellings { get; set; }
 
     /// <summary>
     /// Whether <c>/LOGIN</c> is <c>/login</c> to rules and keys, as it is to routing; true by default. The attribute <c>path</c> is then in
@@ -85,6 +99,17 @@ public sealed class ThrottleMiddlewareOptions
     /// start. If it is missing in a cluster, a warning is logged. Choose false if the application adds its rules after it has started.
     /// </summary>
     public bool ChecksRulesAtStart { get; set; } = true;
+
+    /// <summary>The prefixes of the application's <c>UsePathBase</c>.</summary>
+    internal PathString[] PathBases { get; set; } = [];
+
+    /// <summary>Returns the rules in force, if this process knows them.</summary>
+    internal Func<RuleSet?>? FindRules { get; set; }
+
+    /// <summary>The attributes that the application has returned without a value, so that other requests may have them.</summary>
+    internal ConcurrentDictionary<string, bool> NamesWithoutValue { get; } = new(StringComparer.Ordinal);
+
+    internal bool HasOwnUser => User != UserOf;
 
     internal IgnoredSpelling Ignored => IgnoredSpelling.Names
         | (IgnoresPathCase ? IgnoredSpelling.PathCase : IgnoredSpelling.None)

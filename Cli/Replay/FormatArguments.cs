@@ -9,6 +9,7 @@ namespace Throttle.Cli.Replay;
 internal sealed class FormatArguments
 {
     private const string Ignore = "ignore";
+    private const string Exact = "exact";
     private static readonly string[] Spellings = ["keep", Ignore];
 
     private readonly Option<string> _format = new("--format", "-f")
@@ -40,8 +41,9 @@ internal sealed class FormatArguments
     };
 
     private readonly Option<string> _encodedSlash = Choice("--encoded-slash", ["refuse", "keep", "split"], "How the application reads %2F in a path: not at all, as a part of its segment, or as a slash.");
-    private readonly Option<string> _pathCase = Choice("--path-case", Spellings, "Whether /LOGIN and /login are different paths (keep) or the same (ignore).");
-    private readonly Option<string> _lastSlash = Choice("--last-slash", Spellings, "Whether /login/ and /login are different paths (keep) or the same (ignore).");
+    private readonly Option<string> _pathCase = Choice("--path-case", Spellings, "Whether /LOGIN and /login are different paths (keep) or the same (ignore). Unless this is set, the limits of both readings apply.");
+    private readonly Option<string> _lastSlash = Choice("--last-slash", Spellings, "Whether /login/ and /login are different paths (keep) or the same (ignore). Unless this is set, the limits of both readings apply.");
+    private readonly Option<string> _spellings = Choice("--spellings", ["all", Exact], "Whether a rule also counts another case, a last slash, ;parameters, and HEAD for GET (all), or not (exact).");
 
     /// <summary>Adds them.</summary>
     public void AddTo(Command command)
@@ -58,7 +60,7 @@ internal sealed class FormatArguments
                 result.AddError($"--trusted-proxies: {e.Message}");
             }
         });
-        foreach (var option in (Option[])[_format, _at, _attributes, _proxies, _encodedSlash, _pathCase, _lastSlash])
+        foreach (var option in (Option[])[_format, _at, _attributes, _proxies, _encodedSlash, _pathCase, _lastSlash, _spellings])
         {
             command.Add(option);
         }
@@ -79,10 +81,13 @@ internal sealed class FormatArguments
         var ignored = IgnoredSpelling.Names
             | (result.GetValue(_pathCase) == Ignore ? IgnoredSpelling.PathCase : IgnoredSpelling.None)
             | (result.GetValue(_lastSlash) == Ignore ? IgnoredSpelling.LastSlash : IgnoredSpelling.None);
+        var stated = result.GetResult(_pathCase) is { Implicit: false } ? OtherSpellings.PathCase : OtherSpellings.None;
+        stated |= result.GetResult(_lastSlash) is { Implicit: false } ? OtherSpellings.LastSlash : OtherSpellings.None;
         var formats = new ReplayFormats(new RequestForm
         {
             EncodedSlash = Enum.Parse<EncodedSlash>(result.GetValue(_encodedSlash)!, ignoreCase: true),
             Ignored = ignored,
+            Spellings = result.GetValue(_spellings) == Exact ? OtherSpellings.None : OtherSpellings.All & ~stated,
             Proxies = result.GetValue(_proxies) is [_, ..] proxies ? ProxiesOf(proxies) : null,
         });
         return (formats, formats.Parse(result.GetValue(_format)!, result.GetValue(_at), result.GetValue(_attributes) ?? []));

@@ -71,7 +71,7 @@ internal sealed class ReplayReport(IAnsiConsole console, ReplayOptions options)
     {
         ShowFaults(lines.Unreadable, "could not be read");
         ShowFaults(totals.Failed, "could not be asked");
-        ShowFaults(totals.UnclearPaths, "replayed with the path that ASP.NET Core sees; other applications may read it differently");
+        ShowFaults(totals.UnclearPaths, "replayed under each reading of the path, as in forward auth");
     }
 
     private void ShowFaults(LineFaults faults, string what)

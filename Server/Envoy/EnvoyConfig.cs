@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Throttle.Core.Rules;
 
 namespace Throttle.Server.Envoy;
 
@@ -105,6 +106,13 @@ public sealed class EnvoyConfig
         }
 
         return node?.Limit is { } limit ? path.MatchOf(limit) : null;
+    }
+
+    /// <summary>Returns the other spellings of a descriptor's normal entries that may have a limit; null if there are none.</summary>
+    internal List<EnvoyEntry[]>? SpellingsOf(string domain, EnvoyDescriptor descriptor, OtherSpellings spellings)
+    {
+        var hasSpellings = spellings != OtherSpellings.None && descriptor.Limit is null && Array.Exists(descriptor.Entries, EnvoySpellings.Has);
+        return hasSpellings && _domains.TryGetValue(domain, out var nodes) ? EnvoySpellings.Of(nodes, descriptor.Normalize(), spellings) : null;
     }
 
     private static void Dump(StringBuilder text, EnvoyNodes nodes)

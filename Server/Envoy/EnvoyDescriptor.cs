@@ -1,5 +1,6 @@
 using System.Globalization;
 using Throttle.AspNetCore.Requests;
+using Throttle.Core.Rules;
 
 namespace Throttle.Server.Envoy;
 
@@ -15,6 +16,12 @@ internal sealed record EnvoyDescriptor(EnvoyEntry[] Entries, EnvoyLimit? Limit =
 
     /// <summary>The reading of an ambiguous path that this descriptor stands for, from 0.</summary>
     public int Reading { get; init; }
+
+    /// <summary>Normal entries that take the place of the written ones, in the spelling of a configuration; null for none.</summary>
+    public EnvoyEntry[]? Respelled { get; init; }
+
+    /// <summary>Whether the descriptor is a further reading of one that the proxy sent.</summary>
+    public bool IsAdded { get; init; }
 
     /// <summary>Returns the attribute names of a descriptor's keys, and last that of the domain. A repeated key is <c>key.2</c>, then <c>key.3</c>.</summary>
     public static List<string> NamesOf(IEnumerable<string> keys)
@@ -35,11 +42,14 @@ internal sealed record EnvoyDescriptor(EnvoyEntry[] Entries, EnvoyLimit? Limit =
     }
 
     /// <summary>Returns the number of ways in which applications read the entries, 1 or more.</summary>
-    public int CountReadings() => Entries.Aggregate(1, (most, entry) => Math.Max(most, RequestReader.CountReadings(entry.Key, entry.Value)));
+    public int CountReadings(OtherSpellings spellings) =>
+        Entries.Aggregate(1, (most, entry) => Math.Max(most, RequestReader.CountReadings(entry.Key, entry.Value, spellings)));
 
     /// <summary>Returns the entries in their normal form.</summary>
-    public EnvoyEntry[] Normalize() => Array.ConvertAll(Entries, entry => entry with { Value = RequestReader.ValueOf(entry.Key, entry.Value, Reading) });
+    public EnvoyEntry[] Normalize() =>
+        Respelled?.ToArray() ?? Array.ConvertAll(Entries, entry => entry with { Value = RequestReader.ValueOf(entry.Key, entry.Value, Reading) });
 
     /// <summary>Returns the entries in their normal form, but with their queries and ports.</summary>
-    public EnvoyEntry[] NormalizeWhole() => Array.ConvertAll(Entries, entry => entry with { Value = RequestReader.WholeValueOf(entry.Key, entry.Value, Reading) });
+    public EnvoyEntry[] NormalizeWhole() =>
+        Respelled ?? Array.ConvertAll(Entries, entry => entry with { Value = RequestReader.WholeValueOf(entry.Key, entry.Value, Reading) });
 }

@@ -10,6 +10,9 @@ internal sealed class EnvoyNodes
     /// <summary>All descriptors, in the order of the file.</summary>
     public List<EnvoyNode> All { get; } = [];
 
+    /// <summary>The spellings that the descriptors name. Read it only after the last one was added.</summary>
+    public EnvoySpellings Spellings => field ??= new(All);
+
     /// <summary>Adds a descriptor. Returns false if the list has one with the same key and value.</summary>
     public bool TryAdd(EnvoyNode node)
     {

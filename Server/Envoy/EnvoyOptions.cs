@@ -7,6 +7,9 @@ namespace Throttle.Server.Envoy;
 /// <summary>Options for the protocol of Envoy's ratelimit service.</summary>
 public sealed class EnvoyOptions : IValidatableObject
 {
+    private bool? _ignorePathCase;
+    private bool? _ignoreLastSlash;
+
     /// <summary>
     /// The path of the YAML configuration: a file, or a folder with <c>*.yaml</c> and <c>*.yml</c> files. It is watched for changes. Null for none.
     /// </summary>
@@ -50,12 +53,27 @@ public sealed class EnvoyOptions : IValidatableObject
     public bool CountRefused { get; set; }
 
     /// <summary>Whether rules ignore the case of the entry <c>path</c>.</summary>
-    [Option("--envoy-ignore-path-case", "true|false", "Let rules ignore the case of the path that Envoy sends.")]
-    public bool IgnorePathCase { get; set; }
+    [Option("--envoy-ignore-path-case", "true|false", "Whether the application ignores the case of a path. Unless this is set, the limits of both readings apply.")]
+    public bool IgnorePathCase { get => _ignorePathCase == true; set => _ignorePathCase = value; }
 
     /// <summary>Whether rules ignore a slash at the end of the entry <c>path</c>.</summary>
-    [Option("--envoy-ignore-last-slash", "true|false", "Let rules ignore a slash at the end of the path that Envoy sends.")]
-    public bool IgnoreLastSlash { get; set; }
+    [Option("--envoy-ignore-last-slash", "true|false", "Whether the application ignores a slash at the end of a path. Unless this is set, the limits of both readings apply.")]
+    public bool IgnoreLastSlash { get => _ignoreLastSlash == true; set => _ignoreLastSlash = value; }
+
+    /// <summary>Whether limits count only the spelling that they name, apart from the differences that are ignored.</summary>
+    [Option("--envoy-exact-spellings", "true|false", "Do not count another case, a last slash, ;parameters, or HEAD for GET.")]
+    public bool ExactSpellings { get; set; }
+
+    /// <summary>The spellings that count for a limit. The limits of a configuration have no other way to ignore a difference.</summary>
+    internal OtherSpellings Spellings
+    {
+        get
+        {
+            var kept = _ignorePathCase == false ? OtherSpellings.PathCase : OtherSpellings.None;
+            kept |= _ignoreLastSlash == false ? OtherSpellings.LastSlash : OtherSpellings.None;
+            return ExactSpellings ? OtherSpellings.None : OtherSpellings.All & ~kept;
+        }
+    }
 
     internal IgnoredSpelling Ignored => IgnoredSpelling.Names | (IgnorePathCase ? IgnoredSpelling.PathCase : 0) | (IgnoreLastSlash ? IgnoredSpelling.LastSlash : 0);
 

@@ -25,7 +25,7 @@ internal sealed class EnvoyPlan
             }
 
             // An unlimited limit also replaces others. A limit in shadow mode replaces only its like, and a further reading of a path none.
-            foreach (var name in request.Descriptors[i].Reading == 0 ? match.Limit.Replaces : [])
+            foreach (var name in request.Descriptors[i].IsAdded ? [] : match.Limit.Replaces)
             {
                 (replaced ??= []).UnionWith([(name, true), (name, match.Limit.IsShadow)]);
             }

@@ -1,26 +1,34 @@
+using Throttle.Core.Rules;
+
 namespace Throttle.Server.Envoy;
 
-/// <summary>Lets a descriptor with an ambiguous path count for the configured limit of each reading.</summary>
+/// <summary>Lets a descriptor count for the configured limit of each reading of its path, and of each spelling.</summary>
 internal readonly struct EnvoyReadings
 {
     private readonly List<(int Origin, EnvoyDescriptor Descriptor)> _added = [];
 
-    public EnvoyReadings(EnvoyConfig config, EnvoyRequest request)
+    public EnvoyReadings(EnvoyConfig config, EnvoyRequest request, OtherSpellings spellings)
     {
+        EnvoyDescriptor[]? sent = null;
         foreach (var (origin, descriptor) in request.Descriptors.Index())
         {
-            if (descriptor.CountReadings() is > 1 and var count)
+            var count = descriptor.CountReadings(spellings);
+            if (count == 1 && config.SpellingsOf(request.Domain, descriptor, spellings) is null)
             {
-                _added.AddRange(Enumerable.Range(0, count)
-                    .Select(reading => descriptor with { Reading = reading })
-                    .Select(read => (Descriptor: read, Key: config.Match(request.Domain, read) is { Limit.IsUnlimited: false } match ? match.BucketKey : null))
-                    .DistinctBy(read => read.Key, StringComparer.Ordinal)
-                    .Where(read => read is { Descriptor.Reading: > 0, Key: not null })
-                    .Select(read => (origin, read.Descriptor)));
+                continue;
             }
+
+            var readings = Enumerable.Range(0, count)
+                .SelectMany(reading => OncePerLimit(config, request.Domain, descriptor with { Reading = reading }, spellings))
+                .DistinctBy(read => read.BucketKey, StringComparer.Ordinal)
+                .ToList();
+            sent ??= [.. request.Descriptors];
+            sent[origin] = readings[0].Descriptor;
+            var limited = readings.Skip(1).Where(read => read.BucketKey is not null);
+            _added.AddRange(limited.Select(read => (origin, read.Descriptor with { IsAdded = true })));
         }
 
-        Request = _added.Count == 0 ? request : request with { Descriptors = [.. request.Descriptors, .. _added.Select(added => added.Descriptor)] };
+        Request = sent is null ? request : request with { Descriptors = [.. sent, .. _added.Select(added => added.Descriptor)] };
     }
 
     /// <summary>The request, with one more descriptor for each reading that has another bucket.</summary>
@@ -41,5 +49,22 @@ internal readonly struct EnvoyReadings
         }
 
         return verdict with { Statuses = statuses };
+    }
+
+    /// <summary>Returns one spelling for each limit, first for that of the descriptor itself. One without a limit has no key.</summary>
+    private static IEnumerable<(EnvoyDescriptor Descriptor, string? BucketKey)> OncePerLimit(
+        EnvoyConfig config, string domain, EnvoyDescriptor descriptor, OtherSpellings spellings)
+    {
+        var others = config.SpellingsOf(domain, descriptor, spellings) ?? [];
+        var byLimit = others.Select(entries => descriptor with { Respelled = entries })
+            .Prepend(descriptor)
+            .Select(spelled => (Descriptor: spelled, Match: config.Match(domain, spelled)))
+            .GroupBy(spelled => spelled.Match?.FileRule, StringComparer.Ordinal);
+        foreach (var ofLimit in byLimit)
+        {
+            // Otherwise each parameter would make a new bucket.
+            var (chosen, match) = ofLimit.MinBy(spelled => spelled.Match?.BucketKey.Count(c => c == ';') ?? 0);
+            yield return (chosen, match is { Limit.IsUnlimited: false } ? match.BucketKey : null);
+        }
     }
 }

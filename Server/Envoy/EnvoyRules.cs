@@ -33,7 +33,7 @@ internal sealed class EnvoyRules(IThrottle throttle, AdminBuckets admin, IRules 
     {
         var set = rules.Current;
         AcquireEndpoint.CheckWork(request.Descriptors.Length, set.CommonRules);
-        var matched = Array.ConvertAll(request.Descriptors, descriptor => new MatchedRules(set, request.Domain, descriptor, options.Ignored));
+        var matched = Array.ConvertAll(request.Descriptors, descriptor => new MatchedRules(set, request.Domain, descriptor, options));
         foreach (var asked in matched.SelectMany(one => one.RequestsFor(0)))
         {
             context.CheckRules(set, asked);

@@ -34,7 +34,7 @@ internal sealed class EnvoyService(
     public async ValueTask<(EnvoyVerdict Verdict, EnvoyPlan Plan)> DecideAsync(EnvoyRequest request, CancellationToken cancellationToken)
     {
         var config = source.Current;
-        var readings = new EnvoyReadings(config, request);
+        var readings = new EnvoyReadings(config, request, options.Spellings);
         var plan = EnvoyPlan.Of(config, readings.Request);
         var calls = CallsOf(plan, readings.Request);
         var uncounted = options.AllOrNone ? await LeaveUncountedAsync(plan, calls, cancellationToken).ConfigureAwait(false) : [];

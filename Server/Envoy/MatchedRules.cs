@@ -17,23 +17,26 @@ internal sealed class MatchedRules
     private readonly Attributes _attributes;
     private bool _asksByName;
 
-    public MatchedRules(RuleSet set, string domain, EnvoyDescriptor descriptor, IgnoredSpelling ignored)
+    public MatchedRules(RuleSet set, string domain, EnvoyDescriptor descriptor, EnvoyOptions options)
     {
         var names = EnvoyDescriptor.NamesOf(descriptor.Entries.Select(entry => entry.Key));
-        Attributes AttributesOf(EnvoyEntry[] entries) => RequestReader.AttributesOf([.. names.Zip(entries.Select(entry => entry.Value).Append(domain))], ignored);
+        Attributes AttributesOf(EnvoyEntry[] entries, OtherSpellings spellings) => RequestReader.ForAnyBackend(
+            RequestReader.AttributesOf([.. names.Zip(entries.Select(entry => entry.Value).Append(domain))], options.Ignored), spellings);
 
         var normal = descriptor.Normalize();
-        _attributes = AttributesOf(normal);
+        _attributes = AttributesOf(normal, options.Spellings);
         Add(set, _attributes, _ => true);
         var ordinary = _buckets.Count;
-        foreach (var reading in Enumerable.Range(1, descriptor.CountReadings() - 1))
+        foreach (var reading in Enumerable.Range(1, descriptor.CountReadings(options.Spellings) - 1))
         {
-            Add(set, AttributesOf((descriptor with { Reading = reading }).Normalize()), _ => true);
+            Add(set, AttributesOf((descriptor with { Reading = reading }).Normalize(), options.Spellings), _ => true);
         }
 
+        // These values may end in a query.
+        var ofWhole = options.Spellings & (OtherSpellings.PathCase | OtherSpellings.Aliases);
         foreach (var spelled in normal.AsSpan().SequenceEqual(descriptor.Entries) ? [] : new[] { descriptor.NormalizeWhole(), descriptor.Entries })
         {
-            Add(set, AttributesOf(spelled), rule => !_buckets.Exists(bucket => bucket.Rule == rule.Id) && NamesSpelling(rule));
+            Add(set, AttributesOf(spelled, ofWhole), rule => !_buckets.Exists(bucket => bucket.Rule == rule.Id) && NamesSpelling(rule));
         }
 
         _asksByName |= _buckets.Count > ordinary;
@@ -75,7 +78,7 @@ internal sealed class MatchedRules
             {
                 if (isWanted(set.Rules[index]))
                 {
-                    Add(set, index, attributes);
+                    Add(set, index, set.AttributesFor(index, attributes));
                 }
             }
         }

@@ -13,7 +13,7 @@ namespace Throttle.Server.ForwardAuth;
 /// the proxy can copy its headers. No proxy reports the end of the request, so a concurrency rule holds its permit until the lease expires.
 /// </summary>
 internal sealed class ForwardAuthEndpoint(
-    IThrottle throttle, IRules rules, ThrottleApiOptions options, TrustedProxies proxies, UntrustedProxyLog untrusted)
+    IThrottle throttle, IRules rules, ThrottleApiOptions options, TrustedProxies proxies, UntrustedProxyLog untrusted, MissingAttributeLog missing)
 {
     /// <summary>The endpoint's path.</summary>
     public const string Path = "/v1/forward-auth";
@@ -24,13 +24,14 @@ internal sealed class ForwardAuthEndpoint(
     {
         untrusted.Check(context);
         var query = ForwardAuthQuery.Read(context.Request.Query);
-        var attributes = ForwardedAttributes.Of(context, query, proxies);
+        var attributes = ForwardedAttributes.Of(context, query, proxies, rules.Current);
         var readings = Array.ConvertAll(attributes, reading => new ThrottleRequest(reading) { Rule = query.Rule });
         foreach (var request in readings)
         {
             context.CheckRules(rules.Current, request);
         }
 
+        missing.Check(rules.Current, readings[0], context.Request.Headers, context.Request.QueryString.Value ?? "", query.SourceFor);
         var decision = await AskAsync(readings, context.RequestAborted).ConfigureAwait(false);
         var isRefusedPreflight = !decision.IsAllowed
             && query.Cors?.IsPreflight(context.Request.Headers, attributes[0].Find(AttributeNames.Method)) == true;

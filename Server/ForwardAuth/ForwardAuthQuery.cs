@@ -8,7 +8,10 @@ namespace Throttle.Server.ForwardAuth;
 /// <summary>The options in the query of the URL that a proxy calls.</summary>
 internal sealed class ForwardAuthQuery
 {
-    private const string Known = "rule, refuse, cors, encoded-slash, path-case, last-slash, proxy-fields, legacy-fields, header, attribute";
+    private const string Known = "rule, refuse, cors, encoded-slash, path-case, last-slash, spellings, proxy-fields, legacy-fields, header, attribute";
+
+    private OtherSpellings _stated;
+    private bool _isExact;
 
     private ForwardAuthQuery()
     {
@@ -31,6 +34,9 @@ internal sealed class ForwardAuthQuery
     /// the query names them.
     /// </summary>
     public IgnoredSpelling Ignored { get; private set; } = IgnoredSpelling.Names;
+
+    /// <summary>The differences in spelling of which the query does not say whether the application ignores them.</summary>
+    public OtherSpellings Spellings => _isExact ? OtherSpellings.None : OtherSpellings.All & ~_stated;
 
     /// <summary>The headers in which the proxy describes the client.</summary>
     public ProxyFields ProxyFields { get; private set; }
@@ -62,17 +68,33 @@ internal sealed class ForwardAuthQuery
             : throw Invalid("header and attribute", $"{read.Headers.Count + read.Attributes.Count} together", $"at most {ApiLimits.MaxAttributes}");
     }
 
+    /// <summary>Describes the attributes that the requests for this URL can have.</summary>
+    public AttributeSource SourceFor(RuleSet rules)
+    {
+        HashSet<string> names = [AttributeNames.Ip, AttributeNames.Method, AttributeNames.Path, AttributeNames.Host, AttributeNames.Proto];
+        names.UnionWith(LoggedHeaders.NamesFor(rules));
+        names.UnionWith(Headers.Select(header => header.Name));
+        names.UnionWith(Attributes.Select(attribute => attribute.Name));
+        return new(names, FixOf);
+    }
+
+    private static string FixOf(string attribute) => attribute switch
+    {
+        LoggedHeaders.Agent => "write 'user-agent', or add header=User-Agent:agent to the query of the proxy's URL for Throttle",
+        _ when attribute.Contains('-', StringComparison.Ordinal) || attribute is "authorization" or "cookie" or "origin" =>
+            $"add header={attribute} to the query of the proxy's URL for Throttle",
+        _ => $"add header=NAME:{attribute} to the query of the proxy's URL for Throttle, or write {{{attribute}}} in the rule's path",
+    };
+
     private static ApiProblemException Invalid(string field, string value, string allowed) => new(ApiProblem.InvalidField(field, value, allowed));
 
     private void Add(string name, string value)
     {
         switch (name)
         {
-            case "rule" when Rule is null && value.Length > 0:
-                Rule = value;
-                break;
             case "rule":
-                throw Invalid(name, value, "the id of one rule");
+                Rule = Rule is null && value.Length > 0 ? value : throw Invalid(name, value, "the id of one rule");
+                break;
             case "refuse":
                 RefusedStatus = RefusedStatusOf(name, value);
                 break;
@@ -84,10 +106,13 @@ internal sealed class ForwardAuthQuery
                 SlashReading = EncodedSlashOf(name, value);
                 break;
             case "path-case":
-                Ignore(IgnoredSpelling.PathCase, name, value);
+                Ignore(IgnoredSpelling.PathCase, OtherSpellings.PathCase, name, value);
                 break;
             case "last-slash":
-                Ignore(IgnoredSpelling.LastSlash, name, value);
+                Ignore(IgnoredSpelling.LastSlash, OtherSpellings.LastSlash, name, value);
+                break;
+            case "spellings":
+                _isExact = IsExact(name, value);
                 break;
             case "proxy-fields":
                 ProxyFields = ProxyFieldsOf(name, value);
@@ -143,12 +168,23 @@ internal sealed class ForwardAuthQuery
         _ => throw Invalid(name, value, "seconds or unix-time"),
     };
 
-    private void Ignore(IgnoredSpelling spelling, string name, string value) => Ignored = value switch
+    private static bool IsExact(string name, string value) => value switch
     {
-        "ignore" => Ignored | spelling,
-        "keep" => Ignored & ~spelling,
-        _ => throw Invalid(name, value, "ignore or keep"),
+        "all" => false,
+        "exact" => true,
+        _ => throw Invalid(name, value, "all or exact"),
     };
+
+    private void Ignore(IgnoredSpelling spelling, OtherSpellings known, string name, string value)
+    {
+        _stated |= known;
+        Ignored = value switch
+        {
+            "ignore" => Ignored | spelling,
+            "keep" => Ignored & ~spelling,
+            _ => throw Invalid(name, value, "ignore or keep"),
+        };
+    }
 
     /// <summary>Whether an additional attribute can have this name.</summary>
     private static bool IsFree(string name) => name.Length is >= 1 and <= ApiLimits.MaxNameLength

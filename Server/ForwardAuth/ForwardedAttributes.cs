@@ -19,7 +19,7 @@ namespace Throttle.Server.ForwardAuth;
 internal static class ForwardedAttributes
 {
     /// <summary>Returns the attributes for each reading of the path: usually one set, and never none.</summary>
-    public static Attributes[] Of(HttpContext context, ForwardAuthQuery query, TrustedProxies proxies)
+    public static Attributes[] Of(HttpContext context, ForwardAuthQuery query, TrustedProxies proxies, RuleSet rules)
     {
         var headers = context.Request.Headers;
         var all = new List<(string Name, string Value)>(query.Attributes)
@@ -29,7 +29,7 @@ internal static class ForwardedAttributes
         string[] paths = [];
         if (proxies.IsTrusted(context.Connection.RemoteIpAddress))
         {
-            paths = PathsOf(headers, query.SlashReading);
+            paths = PathsOf(headers, query);
             AddForwarded(all, headers, query);
         }
         else
@@ -49,25 +49,29 @@ internal static class ForwardedAttributes
             }
         }
 
-        return WithEachPath(all, paths, query.Ignored);
+        LoggedHeaders.Add(all, headers, rules);
+        return WithEachPath(all, paths, query);
     }
 
-    private static Attributes[] WithEachPath(List<(string Name, string Value)> all, string[] paths, IgnoredSpelling ignored)
+    private static Attributes[] WithEachPath(List<(string Name, string Value)> all, string[] paths, ForwardAuthQuery query)
     {
         try
         {
             if (paths.Length == 0)
             {
-                return [RequestAttributes.Make(all, ignored)];
+                return [Make(all, query)];
             }
 
-            return Array.ConvertAll(paths, path => RequestAttributes.Make([(AttributeNames.Path, path), .. all], ignored));
+            return Array.ConvertAll(paths, path => Make([(AttributeNames.Path, path), .. all], query));
         }
         catch (BadHttpRequestException e)
         {
             throw new ApiProblemException(ApiProblem.TooLong(e));
         }
     }
+
+    private static Attributes Make(List<(string Name, string Value)> all, ForwardAuthQuery query) =>
+        RequestReader.ForAnyBackend(RequestAttributes.Make(all, query.Ignored), query.Spellings);
 
     private static void AddForwarded(List<(string Name, string Value)> all, IHeaderDictionary headers, ForwardAuthQuery query)
     {
@@ -97,17 +101,17 @@ internal static class ForwardedAttributes
             : throw new ApiProblemException(ApiProblem.InvalidField("Forwarded", line, "the form of RFC 7239, such as for=192.0.2.1;host=example.com;proto=https"));
     }
 
-    private static string[] PathsOf(IHeaderDictionary headers, EncodedSlash? encodedSlash)
+    private static string[] PathsOf(IHeaderDictionary headers, ForwardAuthQuery query)
     {
         string[] paths = [];
         (string Header, string? Path) previous = ("", null);
         foreach (var header in (ReadOnlySpan<string>)["X-Forwarded-Uri", "X-Original-URI", "X-Original-URL"])
         {
-            var readings = ForwardedPath.ReadingsOf(header, Only(headers, header), encodedSlash);
+            var readings = ForwardedPath.ReadingsOf(header, Only(headers, header), query.SlashReading, query.Spellings);
             if (readings.Length > 0)
             {
                 previous = (header, Agreed("path", previous, (header, readings[0])));
-                paths = [.. paths.Union(readings, StringComparer.Ordinal)];
+                paths = paths.Length == 0 ? readings : [.. paths.Union(readings, StringComparer.Ordinal)];
             }
         }
 

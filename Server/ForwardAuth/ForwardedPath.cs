@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Throttle.AspNetCore.Requests;
+using Throttle.Core.Rules;
 using Throttle.Core.Text;
 using Throttle.Server.Http;
 
@@ -10,19 +11,16 @@ internal static partial class ForwardedPath
 {
     /// <summary>Returns the paths that the application may see; none without a target.</summary>
     /// <exception cref="ApiProblemException">The path is malformed, or it is ambiguous and the query refuses such paths.</exception>
-    public static string[] ReadingsOf(string header, string? target, EncodedSlash? encodedSlash)
+    public static string[] ReadingsOf(string header, string? target, EncodedSlash? encodedSlash, OtherSpellings spellings)
     {
         if (target is null)
         {
             return [];
         }
 
-        if (NormalForm.TryPath(target, encodedSlash.GetValueOrDefault(), out var path, out var fault))
-        {
-            return [path];
-        }
-
-        if (encodedSlash != EncodedSlash.Refuse)
+        var readings = new PathReadings(target, encodedSlash.GetValueOrDefault());
+        var fault = readings.Fault;
+        if (fault is not null && encodedSlash != EncodedSlash.Refuse)
         {
             fault = FaultOf(PathText.WithoutQuery(target));
         }
@@ -33,8 +31,7 @@ internal static partial class ForwardedPath
             throw new ApiProblemException(new ApiProblem(400, "invalid-path", detail) { Field = header });
         }
 
-        var readings = new PathReadings(target, encodedSlash.GetValueOrDefault());
-        return [.. Enumerable.Range(0, readings.Count).Select(readings.Read)];
+        return readings.ReadAll(spellings);
     }
 
     private static string? FaultOf(string written)

@@ -63,7 +63,7 @@ internal sealed partial class QuotaRounds(IThrottle throttle, IRules rules, Envo
     private MatchedRules? Match(QuotaSubscription one)
     {
         var set = rules.Current;
-        var matched = new MatchedRules(set, one.Stream.Domain, one.Descriptor, options.Ignored);
+        var matched = new MatchedRules(set, one.Stream.Domain, one.Descriptor, options);
         warnings.NoteLeases(matched);
         return one.Stream.Caller is { Token: { IsLimited: true } token } && matched.RequestsFor(0).Any(request => token.FindUncovered(set, request) is not null) ? null : matched;
     }

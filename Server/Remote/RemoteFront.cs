@@ -1,14 +1,20 @@
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Throttle.Server.Grpc;
 using Throttle.Server.Hosting;
+using Throttle.Server.Http;
 
 namespace Throttle.Server.Remote;
 
 /// <summary>Throttle's own gRPC service, for .NET applications with a remote throttle and for every other language.</summary>
 internal sealed class RemoteFront : IFront
 {
-    public void AddServices(IServiceCollection services) => services.AddSingleton<RemoteRequests>().AddSingleton<RemoteAnswers>().AddSingleton<RemoteGrpc>();
+    public void AddServices(IServiceCollection services) => services
+        .AddSingleton<RemoteRequests>()
+        .AddSingleton<RemoteAnswers>()
+        .AddSingleton<RemoteGrpc>()
+        .TryAddSingleton<MissingAttributeLog>();
 
     public void MapEndpoints(IEndpointRouteBuilder routes) => routes.MapGrpc<RemoteGrpc>(checksRules: true);
 }

@@ -14,7 +14,7 @@ using Wire = Throttle.Remote.Protocol;
 namespace Throttle.Server.Remote;
 
 /// <summary>Reads the requests of Throttle's gRPC service. They have the same limits as those of the HTTP API.</summary>
-internal sealed class RemoteRequests(IRules rules)
+internal sealed class RemoteRequests(IRules rules, MissingAttributeLog missing)
 {
     private const int MaxMoreRules = 32;
 
@@ -31,14 +31,8 @@ internal sealed class RemoteRequests(IRules rules)
             throw Invalid($"{path}wait", Durations.Format(wait.Ticks), $"0 to {Durations.Format(ApiLimits.MaxWait.Ticks)}");
         }
 
-        if (request.IgnoredSpelling > (uint)(IgnoredSpelling.Names | IgnoredSpelling.PathCase | IgnoredSpelling.LastSlash))
-        {
-            throw Invalid($"{path}ignored_spelling", $"{request.IgnoredSpelling}", "0 to 7");
-        }
-
-        var attributes = AttributesOf(request.Attributes, path);
-        var asked = new ThrottleRequest(
-            request.IgnoredSpelling == 0 ? attributes : attributes.Ignoring((IgnoredSpelling)request.IgnoredSpelling), request.HasCost ? request.Cost : 1, wait)
+        var attributes = RemoteSpellings.Read(request, AttributesOf(request.Attributes, path), path);
+        var asked = new ThrottleRequest(attributes, request.HasCost ? request.Cost : 1, wait)
         {
             Rule = request.HasRule ? request.Rule : null,
             Key = request.HasKey ? request.Key : null,
@@ -58,6 +52,11 @@ internal sealed class RemoteRequests(IRules rules)
 
         KeyLength.Check(rules.Current, asked.Attributes, path);
         context.CheckRules(rules.Current, asked);
+        if (attributes.Ignores != IgnoredSpelling.None)
+        {
+            missing.Check(rules.Current, asked, headers: null, nameof(RemoteSpellings.Middleware), _ => RemoteSpellings.Middleware);
+        }
+
         return request.MoreRules.Count == 0 ? asked : WithMoreRules(context, asked, request.MoreRules, path);
     }
 

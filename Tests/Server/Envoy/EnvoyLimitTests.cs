@@ -106,6 +106,7 @@ public sealed class EnvoyLimitTests : IAsyncLifetime
         [
             "/a/login?next", "//a//login", "/a/%6Cogin#x", "/a%2flogin", "/a\\login", "/x//../a/login",
             "/x%2Fy/../a%2Flogin", "/a/login%0A", "/a/%zz/../login", "/a/%00/../login", "http://h/a/login",
+            "/A/Login", "/a/login/", "/A%2FLOGIN/",
         ];
         foreach (var (domain, (id, path)) in Domains.SelectMany(domain => paths.Index().Select(path => (domain, path))))
         {
@@ -113,6 +114,7 @@ public sealed class EnvoyLimitTests : IAsyncLifetime
             Assert.Equal("OVER_LIMIT", Assert.Single((await AskAsync($"{domain}: path={path},id={id}")).GetProperty("statuses").EnumerateArray()).GetProperty("code").GetString());
         }
 
+        (_options.IgnorePathCase, _options.IgnoreLastSlash) = (false, false);
         Assert.Equal(4, await PassedAsync("d: path=/A/Login/,id=0"));
         (_options.IgnorePathCase, _options.IgnoreLastSlash) = (true, true);
         Assert.Equal(0, await PassedAsync("d: path=/A/Login/,id=0"));

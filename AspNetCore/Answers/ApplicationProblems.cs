@@ -1,0 +1,77 @@
+using System.Text.Json;
+using Microsoft.AspNetCore.Diagnostics;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Metadata;
+using Microsoft.AspNetCore.Mvc;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Throttle.AspNetCore.Answers;
+
+/// <summary>Answers with a problem as the application answers its own: by its status pages, or by its problem details service.</summary>
+internal static class ApplicationProblems
+{
+    public static async Task WriteAsync(HttpContext context, ApiProblem problem)
+    {
+        var service = context.RequestServices?.GetService<IProblemDetailsService>();
+        var wantsPage = WantsStatusPage(context);
+        if ((service is not null || wantsPage) && !GrpcAnswer.IsCall(context.Request.ContentType))
+        {
+            ProblemJson.SetRetryAfter(context.Response, problem);
+            context.Response.StatusCode = problem.Status!.Value;
+            if (wantsPage)
+            {
+                EndRedirectLoop(context);
+                return;
+            }
+
+            // MVC's writer claims the problems of all controllers, and writes only those of API controllers.
+            var isClaimed = await service!.TryWriteAsync(new() { HttpContext = context, ProblemDetails = DetailsOf(problem) }).ConfigureAwait(false);
+            if (isClaimed && (context.Response.HasStarted || context.Response.ContentType is not null))
+            {
+                return;
+            }
+        }
+
+        await ProblemJson.WriteAsync(context, problem).ConfigureAwait(false);
+    }
+
+    /// <summary><c>UseStatusCodePages</c> fills an answer that has no body.</summary>
+    private static bool WantsStatusPage(HttpContext context) =>
+        context.Features.Get<IStatusCodePagesFeature>() is { Enabled: true }
+        && context.Request.Headers.Accept.ToString().Contains("text/html", StringComparison.OrdinalIgnoreCase)
+        && context.Features.Get<IStatusCodeReExecuteFeature>() is null
+        && context.GetEndpoint()?.Metadata.GetMetadata<ISkipStatusCodePagesMetadata>() is null;
+
+    /// <summary>A status page that redirects to a limited page would be refused again and again.</summary>
+    private static void EndRedirectLoop(HttpContext context)
+    {
+        var status = context.Response.StatusCode;
+        var path = (context.Request.PathBase + context.Request.Path).ToUriComponent();
+        context.Response.OnStarting(() =>
+        {
+            var target = context.Response.Headers.Location.ToString().Split('?')[0];
+            if (target.Length > 0 && target.EndsWith(path, StringComparison.OrdinalIgnoreCase))
+            {
+                context.Response.StatusCode = status;
+                context.Response.Headers.Location = default;
+            }
+
+            return Task.CompletedTask;
+        });
+    }
+
+    /// <summary>The application's serializer does not know our type, and may rename its members. Extensions keep their names.</summary>
+    private static ProblemDetails DetailsOf(ApiProblem problem)
+    {
+        var details = new ProblemDetails { Type = problem.Type, Title = problem.Title, Status = problem.Status, Detail = problem.Detail };
+        foreach (var member in JsonSerializer.SerializeToElement(problem, ProblemJsonContext.Default.ApiProblem).EnumerateObject())
+        {
+            if (member.Name is not ("type" or "title" or "status" or "detail"))
+            {
+                details.Extensions[member.Name] = member.Value.ValueKind == JsonValueKind.String ? member.Value.GetString() : member.Value;
+            }
+        }
+
+        return details;
+    }
+}

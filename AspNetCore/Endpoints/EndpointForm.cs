@@ -1,0 +1,133 @@
+using System.Runtime.CompilerServices;
+using System.Text.RegularExpressions;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc.Controllers;
+using Microsoft.AspNetCore.Mvc.RazorPages;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.AspNetCore.Routing.Patterns;
+
+namespace Throttle.AspNetCore.Endpoints;
+
+/// <summary>Knows the route of an endpoint, and which requests its handler cannot tell apart.</summary>
+internal sealed partial class EndpointForm
+{
+    private static readonly ConditionalWeakTable<RouteEndpoint, EndpointForm> Known = [];
+
+    private readonly RoutePattern _pattern;
+    private readonly (string Name, Func<string, string> Normalize)[] _typed;
+
+    private EndpointForm(RouteEndpoint endpoint)
+    {
+        _pattern = endpoint.RoutePattern;
+        Pattern = _pattern.RawText is { } text ? $"/{text.TrimStart('/')}" : null;
+        Route = Pattern is null ? null : Parameter().Replace(Pattern, match => FixedValueOf(match.Groups["name"].Value) ?? match.Value);
+        var typed =
+            from parameter in _pattern.Parameters
+            let normalize = parameter.IsCatchAll ? null : RouteValueForms.Of(parameter, HandlerParameters.TypeOf(endpoint, parameter.Name))
+            where normalize is not null && FixedValueOf(parameter.Name) is null
+            select (parameter.Name, normalize);
+        _typed = [.. typed];
+        UnusedParameter = UnusedParameterOf(endpoint);
+        HasOwnHead = HasOwnHeadHandler(endpoint.Metadata);
+        MayForward = _pattern.Parameters.Any(parameter => parameter.IsCatchAll)
+            || endpoint.Metadata.Any(item => item.GetType().Namespace?.StartsWith("Yarp.", StringComparison.Ordinal) == true);
+    }
+
+    /// <summary>The pattern as it is written, with the slash that controllers leave out.</summary>
+    public string? Pattern { get; }
+
+    /// <summary>The pattern with the names of the endpoint's own area, controller and action, such as <c>/Account/Login/{id?}</c>.</summary>
+    public string? Route { get; }
+
+    /// <summary>The optional parameter at the end of the route, if it is that of an action which does not bind it.</summary>
+    public string? UnusedParameter { get; }
+
+    /// <summary>Whether HEAD runs another handler than GET.</summary>
+    public bool HasOwnHead { get; }
+
+    /// <summary>Whether the endpoint may pass a path on to a backend that reads it in its own way.</summary>
+    public bool MayForward { get; }
+
+    /// <summary>Returns the form of an endpoint; null if it has no route.</summary>
+    public static EndpointForm? Of(Endpoint? endpoint) =>
+        endpoint is RouteEndpoint route ? Known.GetValue(route, static first => new(first)) : null;
+
+    /// <summary>Returns the value that a parameter must have for this endpoint, as the name of its action; null if it may have any.</summary>
+    public string? FixedValueOf(string parameter) =>
+        _pattern.RequiredValues.GetValueOrDefault(parameter) is string { Length: > 0 } value ? value : null;
+
+    /// <summary>Returns the request's path with one spelling of each typed value, and without an unused one.</summary>
+    public PathString PlainPathOf(HttpRequest request)
+    {
+        if (IsPlain(request))
+        {
+            return request.Path;
+        }
+
+        var segments = request.Path.Value!.Split('/').ToList();
+        for (var i = 0; i < _pattern.PathSegments.Count && i + 1 < segments.Count; i++)
+        {
+            segments[i + 1] = PlainSegmentOf(_pattern.PathSegments[i], request.RouteValues) ?? segments[i + 1];
+        }
+
+        var count = UnusedParameter is null ? segments.Count : _pattern.PathSegments.Count;
+        return new(string.Join('/', segments.Take(count)));
+    }
+
+    private static string? UnusedParameterOf(RouteEndpoint endpoint)
+    {
+        var isAction = endpoint.Metadata.GetMetadata<ControllerActionDescriptor>() is { AttributeRouteInfo: null };
+        return isAction
+            && endpoint.RoutePattern.PathSegments is [.., { Parts: [RoutePatternParameterPart { IsOptional: true } last] }]
+            && HandlerParameters.TypeOf(endpoint, last.Name) is null
+                ? last.Name
+                : null;
+    }
+
+    private static bool HasOwnHeadHandler(EndpointMetadataCollection metadata)
+    {
+        if (metadata.GetMetadata<CompiledPageActionDescriptor>() is { } page)
+        {
+            return page.HandlerMethods.Any(handler => HttpMethods.IsHead(handler.HttpMethod) && handler.Name is null);
+        }
+
+        var methods = metadata.GetMetadata<IHttpMethodMetadata>()?.HttpMethods ?? [];
+        return methods.Any(HttpMethods.IsHead) && !methods.Any(HttpMethods.IsGet);
+    }
+
+    [GeneratedRegex(@"\{(?<name>\w+)([=:?][^{}]*)?\}", RegexOptions.ExplicitCapture, Timeout.Infinite)]
+    private static partial Regex Parameter();
+
+    private bool IsPlain(HttpRequest request)
+    {
+        foreach (var (name, normalize) in _typed)
+        {
+            if (request.RouteValues[name] is string written && normalize(written) != written)
+            {
+                return !request.Path.HasValue;
+            }
+        }
+
+        return UnusedParameter is null || request.RouteValues[UnusedParameter] is null || !request.Path.HasValue;
+    }
+
+    /// <returns>Null if the segment has no typed value.</returns>
+    private string? PlainSegmentOf(RoutePatternPathSegment segment, RouteValueDictionary values)
+    {
+        var hasTypedValue = false;
+        var texts = new List<string?>();
+        foreach (var part in segment.Parts)
+        {
+            var name = (part as RoutePatternParameterPart)?.Name;
+            var text = name is null ? (part as RoutePatternLiteralPart)?.Content : values[name] as string;
+            var normalize = Array.Find(_typed, typed => typed.Name == name).Normalize;
+            hasTypedValue |= normalize is not null && text is not null;
+
+            // A separator stands before an optional value.
+            texts.Add(part is RoutePatternSeparatorPart separator ? separator.Content : text is null ? null : normalize?.Invoke(text) ?? text);
+        }
+
+        var count = texts[^1] is null ? texts.Count - 2 : texts.Count;
+        return hasTypedValue ? string.Concat(texts.Take(count)) : null;
+    }
+}

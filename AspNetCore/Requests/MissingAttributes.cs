@@ -1,0 +1,155 @@
+using Microsoft.AspNetCore.Http;
+using Throttle.Core;
+using Throttle.Core.Limiters;
+using Throttle.Core.Rules;
+using Throttle.Core.Rules.Matching;
+
+namespace Throttle.AspNetCore.Requests;
+
+/// <summary>Finds the rules of a set that would limit a request, if only the requests of its source had an attribute.</summary>
+/// <remarks>A rule may be meant for other callers. So it takes a sign that it is meant for these requests, such as a path.</remarks>
+internal sealed class MissingAttributes
+{
+    // Code may add an attribute to some requests only.
+    private const int RequestsAsProof = 100;
+    private const int MostRules = 1_000;
+
+    private static readonly string[] HeadersOfOneWord = ["authorization", "cookie", "origin", "apikey"];
+
+    private readonly AttributeSource _source;
+    private readonly Dictionary<string, Suspect> _named;
+    private readonly Suspect[] _matched;
+    private readonly Lazy<bool> _isOnlyUse;
+
+    public MissingAttributes(RuleSet rules, AttributeSource source)
+    {
+        Rules = rules;
+        _source = source;
+        var limits = rules.Rules.Where(rule => rule is { Mode: not RuleMode.Off, Limit: not QueueSpec }).Take(MostRules).ToList();
+        var matching = limits.FindAll(rule => !rules.AsMatched(rule).OnlyByName);
+        _matched = [.. matching.Where(rule => !RuleNames.IsForEnvoy(rule)).Select(rule => SuspectOf(rule, isNamed: false)).OfType<Suspect>()];
+        _named = limits.Select(rule => SuspectOf(rule, isNamed: true)).OfType<Suspect>().ToDictionary(one => one.Rule, StringComparer.Ordinal);
+        _isOnlyUse = new(() => _matched.Length == matching.Count || !source.HasOtherCallers());
+    }
+
+    public RuleSet Rules { get; }
+
+    /// <summary>Tells of each rule that a request shows to lack an attribute, once.</summary>
+    /// <param name="request">The request's attributes.</param>
+    /// <param name="headers">Its headers; null if they are unknown.</param>
+    /// <param name="asked">The rules that it asks. Null stands for all that match.</param>
+    /// <param name="warn">Receives a sentence with the fix.</param>
+    public void Check(in Attributes request, IHeaderDictionary? headers, ReadOnlySpan<string?> asked, Action<string> warn)
+    {
+        foreach (var rule in asked)
+        {
+            if (rule is not null)
+            {
+                Check(_named.GetValueOrDefault(rule), request, headers, warn);
+                continue;
+            }
+
+            foreach (var suspect in _matched)
+            {
+                Check(suspect, request, headers, warn);
+            }
+        }
+    }
+
+    private static bool IsHeader(string name) => name.StartsWith("x-", StringComparison.OrdinalIgnoreCase) || HeadersOfOneWord.Contains(name);
+
+    private static bool IsMisspelled(string name, string? similar) =>
+        similar is not null && string.Equals(LettersOf(name), LettersOf(similar), StringComparison.OrdinalIgnoreCase);
+
+    private static string LettersOf(string name) => string.Concat(name.Where(char.IsLetterOrDigit));
+
+    private Suspect? SuspectOf(Rule rule, bool isNamed)
+    {
+        var asked = isNamed ? rule with { Match = [] } : rule;
+        var parameters = RuleView.ParametersOf(rule.Match);
+        string[] missing = [.. RuleNames.RequiredBy(asked).Except(parameters, StringComparer.Ordinal).Where(name => !_source.Names.Contains(name))];
+
+        // The warnings about the rule itself name a mistake in its spelling.
+        if (missing.Length == 0 || RuleNames.Warnings(rule).Any())
+        {
+            return null;
+        }
+
+        var conditions = Spelling.Of(asked, IgnoredSpelling.Names | IgnoredSpelling.PathCase | IgnoredSpelling.LastSlash).Match
+            .Where(condition => condition.Kind == ConditionKind.Matches && _source.Names.Contains(condition.Attribute));
+        return new(rule.Id, isNamed, missing, [.. conditions]);
+    }
+
+    private void Check(Suspect? suspect, in Attributes request, IHeaderDictionary? headers, Action<string> warn)
+    {
+        if (suspect is { IsCleared: false } && suspect.IsMeantFor(request))
+        {
+            Judge(suspect, request, headers, warn);
+        }
+    }
+
+    private void Judge(Suspect suspect, Attributes request, IHeaderDictionary? headers, Action<string> warn)
+    {
+        if (suspect.NextMissing(name => request.Find(name) is not null || _source.HasNamed(name)) is not { } name)
+        {
+            suspect.TryClear();
+            return;
+        }
+
+        var isProven = suspect.CountRequest() >= RequestsAsProof;
+        var similar = Nearest.Of(name, request.Select(attribute => attribute.Name).Concat(_source.Names));
+        var isShown = headers?.ContainsKey(name) == true || IsMisspelled(name, similar);
+        var isMistake = isShown || ((isProven || !_source.MayAdd(name)) && IsLikely(suspect, name));
+        if ((isMistake || isProven) && suspect.TryClear() && isMistake)
+        {
+            var effect = suspect.IsNamed ? "counts all requests together" : "limits none of these requests";
+            var hint = similar is null ? "" : $" Did you mean '{ShownText.Of(similar)}'?";
+            warn($"The rule '{suspect.Rule}' {effect}, because no request has the attribute '{name}'; {_source.FixOf(name)}.{hint}");
+        }
+    }
+
+    private bool IsLikely(Suspect suspect, string name) =>
+        suspect.IsNamed || suspect.HasConditions || IsHeader(name) || name is LoggedHeaders.UserAgent or LoggedHeaders.Referer || _isOnlyUse.Value;
+
+    /// <summary>A rule that needs attributes which the settings do not provide.</summary>
+    private sealed class Suspect(string rule, bool isNamed, string[] missing, Condition[] conditions)
+    {
+        private readonly CompiledCondition[] _conditions = Array.ConvertAll(conditions, one => new CompiledCondition(one, IgnoredSpelling.PathCase));
+        private volatile string[] _missing = missing;
+        private int _requests;
+        private int _isCleared;
+
+        public string Rule => rule;
+
+        public bool IsNamed => isNamed;
+
+        public bool HasConditions => _conditions.Length > 0;
+
+        public bool IsCleared => Volatile.Read(ref _isCleared) == 1;
+
+        public bool TryClear() => Interlocked.Exchange(ref _isCleared, 1) == 0;
+
+        public int CountRequest() => Interlocked.Increment(ref _requests);
+
+        /// <summary>Forgets the attributes that have turned up, and returns one of the others.</summary>
+        public string? NextMissing(Predicate<string> hasTurnedUp)
+        {
+            _missing = Array.FindAll(_missing, name => !hasTurnedUp(name));
+            return _missing.FirstOrDefault();
+        }
+
+        public bool IsMeantFor(in Attributes request)
+        {
+            var reading = request.AsReading(OtherSpellings.All);
+            foreach (var condition in _conditions)
+            {
+                if (reading.Find(condition.Attribute) is not { } value || !condition.IsMatch(value, reading))
+                {
+                    return false;
+                }
+            }
+
+            return true;
+        }
+    }
+}

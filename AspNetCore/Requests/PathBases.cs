@@ -1,0 +1,46 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Builder.Extensions;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Options;
+
+namespace Throttle.AspNetCore.Requests;
+
+/// <summary>Finds the prefixes of <c>UsePathBase</c>. A request without one reaches the same handler, and does not show it.</summary>
+/// <remarks>ASP.NET Core keeps no list of them. So this follows the finished pipeline from one middleware to the next.</remarks>
+internal sealed class PathBases(IOptions<ThrottleMiddlewareOptions> options) : IStartupFilter
+{
+    public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => app =>
+    {
+        app.Use(pipeline =>
+        {
+            options.Value.PathBases = [.. Find(pipeline, new(ReferenceEqualityComparer.Instance)).Distinct()];
+            return pipeline;
+        });
+        next(app);
+    };
+
+    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "Without the fields, only a request's own base is known.")]
+    private static IEnumerable<PathString> Find(object? step, HashSet<object> seen)
+    {
+        step = step is Delegate handler ? handler.Target : step;
+        if (step is null || !seen.Add(step))
+        {
+            return [];
+        }
+
+        var fields = step.GetType().GetFields(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic);
+        var own = step is UsePathBaseMiddleware ? fields.Select(field => field.GetValue(step)).OfType<PathString>() : [];
+        return [.. own, .. fields.Where(MayLeadOn).SelectMany(field => Find(field.GetValue(step), seen))];
+    }
+
+    /// <summary><c>UseMiddleware</c> keeps some middleware as an object in a closure.</summary>
+    private static bool MayLeadOn(FieldInfo field) => field.FieldType == typeof(RequestDelegate)
+        || IsClosure(field.FieldType)
+        || (field.FieldType == typeof(object) && IsClosure(field.DeclaringType!));
+
+    private static bool IsClosure(Type type) => type.IsDefined(typeof(CompilerGeneratedAttribute), inherit: false);
+}

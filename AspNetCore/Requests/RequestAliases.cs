@@ -1,0 +1,93 @@
+using Microsoft.AspNetCore.Http;
+using Throttle.AspNetCore.Endpoints;
+using Throttle.Core;
+using Throttle.Core.Rules;
+
+namespace Throttle.AspNetCore.Requests;
+
+/// <summary>Finds the other paths, methods and routes by which a request would reach its handler in this application.</summary>
+internal static class RequestAliases
+{
+    /// <summary>Returns the attributes with their <see cref="Attributes.Aliases"/>.</summary>
+    /// <param name="attributes">The attributes of the request.</param>
+    /// <param name="request">The request.</param>
+    /// <param name="options">The options.</param>
+    /// <param name="ownCount">The number of attributes at the start that the application has made. They have no aliases.</param>
+    public static Attributes AddTo(in Attributes attributes, HttpRequest request, ThrottleMiddlewareOptions options, int ownCount)
+    {
+        var form = EndpointForm.Of(request.HttpContext.GetEndpoint());
+        List<(string Name, string Value)>? aliases = null;
+        var spellings = OtherSpellings.None;
+        if (!IsOwn(attributes, AttributeNames.Path, ownCount))
+        {
+            var path = attributes.Find(AttributeNames.Path)!;
+            AddPaths(ref aliases, request, path, form, options);
+            var mayHaveParameters = !options.ExactSpellings && path.Contains(';', StringComparison.Ordinal) && form?.MayForward != false;
+            spellings = mayHaveParameters ? OtherSpellings.Parameters : OtherSpellings.None;
+        }
+
+        var runsGet = attributes.Find(AttributeNames.Method) == HttpMethods.Head && form?.HasOwnHead != true;
+        if (runsGet && !options.ExactSpellings)
+        {
+            (aliases ??= []).Add((AttributeNames.Method, HttpMethods.Get));
+        }
+
+        if (form is not null && form.Route != form.Pattern && attributes.Find(AttributeNames.Route) == form.Route)
+        {
+            (aliases ??= []).Add((AttributeNames.Route, form.Pattern!));
+        }
+
+        return attributes.WithSpellings(spellings, aliases is null ? [] : [.. aliases.Distinct()]);
+    }
+
+    private static bool IsOwn(in Attributes attributes, string name, int ownCount)
+    {
+        for (var i = 0; i < ownCount; i++)
+        {
+            if (attributes[i].Name == name)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>The first alias is the path for keys. It has the client's case, which the parameters of a pattern keep.</summary>
+    private static void AddPaths(
+        ref List<(string Name, string Value)>? aliases, HttpRequest request, string path, EndpointForm? form, ThrottleMiddlewareOptions options)
+    {
+        var plain = form is null || options.ExactSpellings ? request.Path : form.PlainPathOf(request);
+        var hasBases = !options.ExactSpellings && (request.PathBase.HasValue || options.PathBases.Length > 0);
+        var whole = NormalForm.PathOf(request.PathBase.Add(plain));
+        if (whole == path && !hasBases)
+        {
+            return;
+        }
+
+        aliases ??= [];
+        aliases.Add((AttributeNames.Path, whole));
+        if (!hasBases)
+        {
+            return;
+        }
+
+        AddBases(aliases, request, plain, options.PathBases);
+        if (plain.Value != request.Path.Value)
+        {
+            AddBases(aliases, request, request.Path, options.PathBases);
+        }
+    }
+
+    private static void AddBases(List<(string Name, string Value)> aliases, HttpRequest request, PathString path, PathString[] bases)
+    {
+        aliases.Add((AttributeNames.Path, NormalForm.PathOf(path)));
+        foreach (var pathBase in bases)
+        {
+            // The path still has its base if UsePathBase comes later.
+            var isTaken = request.PathBase.Value?.EndsWith(pathBase.Value!, StringComparison.OrdinalIgnoreCase) == true;
+            var other = !isTaken && path.StartsWithSegments(pathBase, StringComparison.OrdinalIgnoreCase, out var rest) ? rest : pathBase.Add(path);
+            aliases.Add((AttributeNames.Path, NormalForm.PathOf(other)));
+        }
+    }
+}

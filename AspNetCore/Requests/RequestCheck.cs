@@ -1,0 +1,114 @@
+using System.Collections.Concurrent;
+using Microsoft.AspNetCore.Authentication;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+using Throttle.Core;
+using Throttle.Core.Rules;
+
+namespace Throttle.AspNetCore.Requests;
+
+/// <summary>Warns once of each mistake in the setup that only a request shows.</summary>
+internal sealed partial class RequestCheck
+{
+    private readonly IServiceProvider _services;
+    private readonly ThrottleMiddlewareOptions _options;
+    private readonly RulesInForce _rules;
+    private readonly Action<string> _warn;
+    private volatile MissingAttributes? _missing;
+    private volatile bool _knowsProxy;
+
+    public RequestCheck(IServiceProvider services, IOptions<ThrottleMiddlewareOptions> options, RulesInForce rules, ILogger<RequestCheck> log)
+    {
+        _services = services;
+        _options = options.Value;
+        _rules = rules;
+        var told = new ConcurrentDictionary<string, bool>(StringComparer.Ordinal);
+        _warn = fault =>
+        {
+            if (told.TryAdd(fault, true))
+            {
+                LogFault(log, fault);
+            }
+        };
+    }
+
+    /// <summary>Returns the setting of the middleware that provides an attribute.</summary>
+    public static string FixOf(string attribute) => attribute switch
+    {
+        AttributeNames.User => "add authentication, or set options.User",
+        LoggedHeaders.Agent => "write 'user-agent' for the header, or add the attribute in options.Attributes",
+        _ => $"for a header call options.Headers.Add(\"{attribute}\"), for a segment write {{{attribute}}} in the rule's path, "
+            + "or add it in options.Attributes",
+    };
+
+    /// <param name="context">The request.</param>
+    /// <param name="attributes">Its attributes.</param>
+    /// <param name="asked">The rules that it asks; see <see cref="NamedRules.Of(IThrottleMetadata)"/>.</param>
+    public void Run(HttpContext context, in Attributes attributes, string?[] asked)
+    {
+        var rules = _rules.Current;
+        if (!_knowsProxy && rules?.ReadAttributes.Contains(AttributeNames.Ip) != false)
+        {
+            CheckProxy(context, attributes);
+        }
+
+        if (rules is not null)
+        {
+            var missing = _missing;
+            if (missing?.Rules != rules)
+            {
+                _missing = missing = new(rules, SourceFor(rules));
+            }
+
+            missing.Check(attributes, context.Request.Headers, asked, _warn);
+        }
+    }
+
+    [LoggerMessage(1, LogLevel.Warning, "{Fault}")]
+    private static partial void LogFault(ILogger log, string fault);
+
+    private void CheckProxy(HttpContext context, in Attributes attributes)
+    {
+        // UseForwardedHeaders leaves X-Original-For, and the entries that it does not trust.
+        var headers = context.Request.Headers;
+        var isForwarded = (headers.ContainsKey("X-Forwarded-For") || headers.ContainsKey("Forwarded")) && !headers.ContainsKey("X-Original-For");
+        var caller = isForwarded ? context.Connection.RemoteIpAddress : null;
+        if (!isForwarded || _options.Proxies.IsTrusted(caller))
+        {
+            return;
+        }
+
+        // If proxies are named, such a header from a public address is the client's own. The application may also find 'ip' itself.
+        var address = _options.Proxies.ClientOf(caller, headers).ToString();
+        var mayBeProxy = _options.Proxies == TrustedProxies.None || TrustedProxies.Private.IsTrusted(caller);
+        if (mayBeProxy && attributes.Find(AttributeNames.Ip) == address)
+        {
+            _knowsProxy = true;
+            _warn($"{address} forwards requests, but is not trusted, so all its clients share one 'ip'. "
+                + $"If it is your proxy, add it to options.Proxies, as in TrustedProxies.Parse(\"{address}\")");
+        }
+    }
+
+    private AttributeSource SourceFor(RuleSet rules)
+    {
+        HashSet<string> names = [AttributeNames.Ip, AttributeNames.Method, AttributeNames.Path, AttributeNames.Host, AttributeNames.Route];
+        names.UnionWith(LoggedHeaders.NamesFor(rules));
+        names.UnionWith(_options.Headers.Select(header => header.ToLowerInvariant()));
+        names.UnionWith(_services.GetRequiredService<RegisteredParts>().HasHubFilter ? ["hub", "hub-method", "connection"] : []);
+        names.UnionWith(_options.HasOwnUser || _services.GetService<IAuthenticationSchemeProvider>() is not null ? [AttributeNames.User] : []);
+        var hasCode = _options.Attributes is not null || _options.AttributesAsync is not null;
+        return new(names, FixOf)
+        {
+            MayAdd = name => hasCode || name == AttributeNames.User,
+            HasNamed = _options.NamesWithoutValue.ContainsKey,
+            HasOtherCallers = HasOtherCallers,
+        };
+    }
+
+    private bool HasOtherCallers() =>
+        _services.GetService<IThrottle>() is not { AnswersAtOnce: true }
+        || AttributeUses.MayUse([typeof(IThrottle), typeof(ThrottleRequest)], _services.GetService<IHostEnvironment>()?.ApplicationName);
+}
