@@ -33,23 +33,31 @@ internal sealed partial class ConsoleGuard(IServiceProvider services, string pre
         Remove<IEndpointNameMetadata>(endpoint);
         Remove<IRouteNameMetadata>(endpoint);
         Remove<TokenScopeAttribute>(endpoint);
-        var access = endpoint.Metadata.LastOrDefault(item => item is IAuthorizeData or IAllowAnonymous);
-        if (access is null)
-        {
-            Close(endpoint);
-            return;
-        }
-
-        if (access is IAuthorizeData)
+        var innermost = endpoint.Metadata.LastOrDefault(item => item is IAllowAnonymous || IsRestriction(item));
+        if (innermost is not IAllowAnonymous)
         {
             // In ASP.NET Core, AllowAnonymous on an enclosing group would silently cancel the console's own policy.
             Remove<IAllowAnonymous>(endpoint);
+        }
+
+        // A bare policy or requirement opens nothing: only IAuthorizeData makes ASP.NET Core check that authorization has run.
+        if (!endpoint.Metadata.Any(item => item is IAuthorizeData or IAllowAnonymous))
+        {
+            Close(endpoint);
+            return;
         }
 
         var next = endpoint.RequestDelegate!;
         var checks = endpoint.Metadata.OfType<RequestChecks>().LastOrDefault();
         endpoint.RequestDelegate = context => PassAsync(context, checks, next);
     }
+
+    /// <summary>
+    /// The authorization middleware reads all three kinds. <c>RequireAuthorization</c> with a policy or a builder adds no
+    /// <see cref="IAuthorizeData"/> if an enclosing group has some.
+    /// </summary>
+    private static bool IsRestriction(object metadata) =>
+        metadata is IAuthorizeData or AuthorizationPolicy or IAuthorizationRequirementData;
 
     private static void Remove<T>(EndpointBuilder endpoint)
     {
