@@ -20,9 +20,13 @@ internal static class RuleWarnings
         return own.Concat(CountedRules.Warnings(rules));
     }
 
-    /// <summary>Returns the messages about the names, patterns, plans and numbers of one rule.</summary>
+    /// <summary>Returns the messages about the names, patterns, plans, numbers and delivery of one rule.</summary>
     public static IEnumerable<string> MistakesOf(Rule rule) =>
-        RuleNames.Warnings(rule).Concat(DeadPatterns.Of(rule)).Concat(DeadValues.Of(rule)).Concat(SmallWindowsOf(rule));
+        RuleNames.Warnings(rule)
+            .Concat(DeadPatterns.Of(rule))
+            .Concat(DeadValues.Of(rule))
+            .Concat(SmallWindowsOf(rule))
+            .Concat(WorkQueueRules.Warnings(rule));
 
     /// <summary>Describes the effect of a crash on a long limit in memory that fails closed; null for any other rule.</summary>
     public static string? LockoutAfterCrash(Rule rule)

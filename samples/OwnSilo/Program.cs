@@ -24,7 +24,7 @@ builder.Host.UseOrleans(silo => silo
     .AddThrottleGrains(options => options.FirstRules = new(
     [
         LimitBy.TokenBucket("per-user", capacity: 10, refill: "5/s", "user"),
-        LimitBy.Queue("mail", capacity: 100, drain: "1/s", "to"),
+        LimitBy.Queue("mail", capacity: 100, drain: "1/s", "to") with { OnlyByName = true },
     ])));
 builder.Logging.AddFilter("Orleans", LogLevel.Warning);
 builder.Services.AddThrottleClient(options => options.Timeout = builder.Configuration.GetValue("timeout", options.Timeout));

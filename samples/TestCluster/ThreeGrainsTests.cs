@@ -9,7 +9,7 @@ public sealed class ThreeGrainsTests
     public async Task AfterAMinute_TheBucketRefills_AndTheQueueDrains()
     {
         var builder = new InProcessTestClusterBuilder { Options = { ConfigureFileLogging = false } };
-        var throttle = builder.AddThrottle(LimitBy.Queue("mail", capacity: 10, drain: "1/m", "user"));
+        var throttle = builder.AddThrottle(LimitBy.Queue("mail", capacity: 10, drain: "1/m", "user") with { OnlyByName = true });
         await using var cluster = builder.Build();
         await cluster.DeployAsync();
 

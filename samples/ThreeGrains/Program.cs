@@ -21,7 +21,7 @@ builder.UseOrleans(silo =>
     silo.AddThrottleGrains(options => options.FirstRules = new(
     [
         LimitBy.TokenBucket("orders", capacity: 2, refill: "1/h", key: "user"),
-        LimitBy.Queue("mail", capacity: 100, drain: "1/s", key: "user"),
+        LimitBy.Queue("mail", capacity: 100, drain: "1/s", key: "user") with { OnlyByName = true },
     ]));
     silo.Services.AddThrottleClient();
     silo.Services.AddScoped<IWorkProcessor, Mailer>();

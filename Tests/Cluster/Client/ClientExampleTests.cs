@@ -41,7 +41,7 @@ public sealed class ClientExampleTests
 
         var rules = grains.GetRules();
         await rules.SetAsync(LimitBy.TokenBucket("orders", capacity: 10, refill: "1/h", key: "user"));
-        await rules.SetAsync(LimitBy.Queue("mail", capacity: 100, drain: "1/s", key: "user"));
+        await rules.SetAsync(LimitBy.Queue("mail", capacity: 100, drain: "1/s", key: "user") with { OnlyByName = true });
         var orders = await rules.GetAsync("orders");
         Assert.NotNull(orders);
 

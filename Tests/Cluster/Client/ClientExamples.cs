@@ -116,6 +116,7 @@ internal static class ClientExamples
         await client.GetRules().SetAsync(new Rule
         {
             Id = "mail",
+            OnlyByName = true,
             Key = ["user"],
             Limit = new QueueSpec(100, Rate.Parse("10/s"), MaxAgeTicks: TimeSpan.FromHours(1).Ticks),
             Deliver = new() { Timeout = TimeSpan.FromSeconds(10), Attempts = 5, Backoff = TimeSpan.FromSeconds(1) },
@@ -145,6 +146,7 @@ internal static class ClientExamples
         await client.GetRules().SetAsync(LimitBy.TokenBucket("per-client", capacity: 20, refill: "10/s", "client"));
         await client.GetRules().SetAsync(LimitBy.Queue("mail", capacity: 100, drain: "1/s", "client") with
         {
+            OnlyByName = true,
             Deliver = new() { Url = "http://127.0.0.1:9000/hook" }, // A server posts the work there, and so does AddThrottleWebhooks.
         });
 

@@ -42,7 +42,7 @@ public sealed class DeliveryFieldTests
     [InlineData(Counted, $"match: {{ path: /mail }}, {Limit}", false)]
     [InlineData("paused: true", Limit, false)]
     public void CountedRule_ThatMatchesEveryRequest_GetsAWarning(string deliver, string total, bool warns) =>
-        Assert.Equal(warns, RuleWarnings.Of(Read(deliver, total)).Any());
+        Assert.Equal(warns, RuleWarnings.Of(Read(deliver, total)).Any(warning => warning.Rule == "total"));
 
     [Fact]
     public void CountedRule_CanBeRenamedButNotRemoved()

@@ -24,6 +24,14 @@ public sealed partial class DocumentedRulesTests
         return blocks;
     }
 
+    public static TheoryData<string> Samples() =>
+    [
+        .. from path in Repository.ListFiles()
+           where path.Split('/')[0] is "samples" or "deploy" && Path.GetExtension(path) is ".yaml"
+           where RuleFileStart().IsMatch(Document.Read(path))
+           select path,
+    ];
+
     [Theory]
     [MemberData(nameof(Blocks))]
     public void Block_OfRules_CanBePasted(string document, string text)
@@ -36,14 +44,29 @@ public sealed partial class DocumentedRulesTests
         var rules = RuleFileReader.Read(file);
 
         Assert.NotEmpty(rules);
-        Assert.Empty(rules.SelectMany(RuleWarnings.MistakesOf));
+        Assert.Empty(RuleWarnings.Of(rules));
     }
 
     [Theory]
-    [InlineData("samples/rules.yaml")]
-    [InlineData("samples/per-ip.yaml")]
-    [InlineData("samples/Aspire/AppHost/rules.yaml")]
+    [MemberData(nameof(Samples))]
     public void Sample_OfRules_HasNoWarning(string path) => Assert.Empty(RuleWarnings.Of(RuleFileReader.Read(Document.Read(path))));
+
+    /// <summary>Without <c>deliver</c>, no warning can tell these work queues from queues that pace requests.</summary>
+    [Fact]
+    public void Queue_InTheCodeOfAnExample_AppliesOnlyByName()
+    {
+        var programs = Repository.ListFiles().Where(path => path.Split('/')[0] is "samples" && Path.GetExtension(path) is ".cs");
+        var queues = Document.OfToday().Concat(programs).SelectMany(path => QueueInCode().Matches(Document.Read(path))).ToList();
+
+        Assert.NotEmpty(queues);
+        Assert.All(queues, queue => Assert.Contains("OnlyByName = true", queue.Value, StringComparison.Ordinal));
+    }
+
+    [GeneratedRegex(@"(LimitBy\.Queue\(|new Rule\b[^;]*new QueueSpec\()[^;]*")]
+    private static partial Regex QueueInCode();
+
+    [GeneratedRegex("^version: 1$", RegexOptions.Multiline)]
+    private static partial Regex RuleFileStart();
 
     [GeneratedRegex("```yaml\n(.*?)```", RegexOptions.Singleline)]
     private static partial Regex YamlBlock();
