@@ -135,7 +135,9 @@ public sealed record Delivery
 
         if (!Uri.TryCreate(url, UriKind.Absolute, out var uri) || (uri.Scheme != Uri.UriSchemeHttp && uri.Scheme != Uri.UriSchemeHttps))
         {
-            return $"is '{ShownText.Of(url)}'; use an absolute one that begins with http:// or https://";
+            return UrlPlaceholders.FindBraced(url) is { } placeholder
+                ? $"has '{ShownText.Of(placeholder)}', but Throttle fills in no placeholders; {UrlPlaceholders.Advice}"
+                : $"is '{ShownText.Of(url)}'; use an absolute one that begins with http:// or https://";
         }
 
         return uri.UserInfo.Length > 0

@@ -26,7 +26,8 @@ internal static class RuleWarnings
             .Concat(DeadPatterns.Of(rule))
             .Concat(DeadValues.Of(rule))
             .Concat(SmallWindowsOf(rule))
-            .Concat(WorkQueueRules.Warnings(rule));
+            .Concat(WorkQueueRules.Warnings(rule))
+            .Concat(UrlPlaceholders.Warnings(rule));
 
     /// <summary>Describes the effect of a crash on a long limit in memory that fails closed; null for any other rule.</summary>
     public static string? LockoutAfterCrash(Rule rule)
