@@ -97,6 +97,12 @@ internal static class LogNames
         : name.StartsWith(HeaderPrefix, StringComparison.Ordinal) ? LogField.For(name[HeaderPrefix.Length..].Replace('_', '-'))
         : LogField.Other(name);
 
+    /// <summary>Whether a replay reads this variable of nginx as the time, or as a part of the request or its answer.</summary>
+    public static bool IsKnownVariable(string name) =>
+        NginxFields.ContainsKey(name)
+        || name.StartsWith(HeaderPrefix, StringComparison.Ordinal)
+        || LogField.Other(name).Kind != PartKind.Text;
+
     /// <summary>Finds the use of a field of Cloudflare's dataset <c>http_requests</c>. An unknown field becomes an attribute of its own name.</summary>
     public static LogField? Cloudflare(string name) =>
         CloudflareFields.TryGetValue(name, out var field) ? field : new LogField(PartKind.Text, name);

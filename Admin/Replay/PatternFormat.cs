@@ -69,18 +69,34 @@ internal sealed class PatternFormat : IReplayFormat
         while (dollar >= 0)
         {
             var (name, end) = NameAt(pattern, dollar + 1);
-            var next = pattern.IndexOf('$', end);
-            if (next == end)
+            var field = fieldOf(name);
+
+            // Variables that touch cannot be told apart, so they are passed over as one value.
+            while (end < pattern.Length && pattern[end] == '$')
             {
-                throw new FormatException($"there is no text between ${name} and the next variable, so its end cannot be found");
+                var first = name;
+                (name, end) = NameAt(pattern, end + 1);
+                CheckTouching(first, name);
+                field = null;
             }
 
+            var next = pattern.IndexOf('$', end);
             var after = next < 0 ? pattern[end..] : pattern[end..next];
-            variables.Add(new Variable(name, fieldOf(name), Encoding.UTF8.GetBytes(after)));
+            variables.Add(new Variable(name, field, Encoding.UTF8.GetBytes(after)));
             dollar = next;
         }
 
         return (start, [.. variables.Select((variable, i) => variable with { Words = TimeWordsOf(variables, i) })]);
+    }
+
+    private static void CheckTouching(string first, string second)
+    {
+        if (LogNames.IsKnownVariable(first) || LogNames.IsKnownVariable(second))
+        {
+            throw new FormatException(
+                $"there is no text between ${first} and ${second}, so they cannot be told apart; "
+                + "write one variable for both, such as $url for a whole URL, or $other to ignore them");
+        }
     }
 
     /// <summary>Returns null unless a variable is a time that only a blank ends, and the next one is not its zone.</summary>

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Text;
 using System.Text.RegularExpressions;
 using Throttle.Core.Text;
 
@@ -19,7 +20,18 @@ internal sealed partial class RegexFormat(string name, Regex regex, RequestForm 
     /// <inheritdoc/>
     public string Name => name;
 
-    public static RegexFormat[] All(RequestForm form) => [new("envoy", Envoy(), form), new("haproxy", HaProxy(), form), new("elb", Elb(), form), new("s3", S3(), form)];
+    /// <summary>Whether values have nginx's escapes, such as <c>\x22</c> for a quote.</summary>
+    private bool HasEscapes { get; init; }
+
+    public static RegexFormat[] All(RequestForm form) =>
+    [
+        new("envoy", Envoy(), form),
+        new("haproxy", HaProxy(), form),
+        new("elb", Elb(), form),
+        new("s3", S3(), form),
+        new("apisix", Apisix(), form) { HasEscapes = true },
+        new("nginx-proxy-manager", NginxProxyManager(), form) { HasEscapes = true },
+    ];
 
     /// <inheritdoc/>
     public bool TryReadInstant(ReadOnlySpan<byte> line, out long at, [NotNullWhen(false)] out string? fault)
@@ -46,7 +58,7 @@ internal sealed partial class RegexFormat(string name, Regex regex, RequestForm 
 
         foreach (var (group, field) in _fields)
         {
-            if (!request.TryAdd(field, match.Groups[group].Value, out var fault))
+            if (!request.TryAdd(field, Unescape(match.Groups[group].Value), out var fault))
             {
                 return fault;
             }
@@ -55,6 +67,9 @@ internal sealed partial class RegexFormat(string name, Regex regex, RequestForm 
         request.AddUnnamed(match.Groups[Unnamed].Value);
         return request.At is null ? "the line has no time" : null;
     }
+
+    private string Unescape(string value) =>
+        HasEscapes && value.Contains('\\', StringComparison.Ordinal) ? LineText.Unescape(Encoding.UTF8.GetBytes(value)) : value;
 
     /// <summary>Envoy's default format. Istio adds details after the flags, and addresses at the end.</summary>
     [GeneratedRegex(
@@ -95,4 +110,25 @@ internal sealed partial class RegexFormat(string name, Regex regex, RequestForm 
         Options,
         Timeout.Infinite)]
     private static partial Regex S3();
+
+    /// <summary>The default of Apache APISIX. After a retry, the fields of the upstream are lists with blanks.</summary>
+    [GeneratedRegex(
+        """
+        ^(?<ip>\S+)\ -\ (?>(?<user>.*?)\ \[)(?<time>[^\]]+)\]\ (?<host>[^"]*)\ "(?<request>[^"]*)"\ (?<status>\d+)\ (?<bytes>\d+)
+        \ (?<request_time>[\d.]+)\ "(?<referer>[^"]*)"\ "(?<agent>[^"]*)"\ [^"]+("\w*://[^"]*")?(?<unnamed>.*)
+        """,
+        Options,
+        Timeout.Infinite)]
+    private static partial Regex Apisix();
+
+    /// <summary>Both formats of Nginx Proxy Manager. Only <c>proxy</c> has the upstream's name and its list of statuses.</summary>
+    [GeneratedRegex(
+        """
+        ^\[(?<time>[^\]]+)\](?>[^"]*?\ (?<status>\d{3})\ -\ (?<method>\S+)\ (?<scheme>\S+)\ (?<host>\S*)\ ")(?<path>[^"]*)"
+        \ \[Client\ (?<ip>[^\]]+)\]\ \[Length\ (?<bytes>\d+)\]\ \[Gzip\ [^\]]*\](\ \[Sent-to\ (?<server>[^"]*)\])?
+        \ "(?<agent>[^"]*)"\ "(?<referer>[^"]*)"(?<unnamed>.*)
+        """,
+        Options,
+        Timeout.Infinite)]
+    private static partial Regex NginxProxyManager();
 }

@@ -68,6 +68,26 @@ public sealed class FormatTests : IDisposable
         }
     }
 
+    /// <summary>These logs of nginx resemble that of APISIX, whose format would put their values into the wrong attributes.</summary>
+    [Theory]
+    [InlineData("200 12 \"-\" \"curl/8\" \"203.0.113.5\"")]
+    [InlineData("200 12 0.004 \"-\" \"curl/8\" \"203.0.113.5\"")]
+    public void Guess_OtherLogWithTheHostAfterTheTime_FindsNoFormat(string end)
+    {
+        var line = $"10.0.0.9 - - [01/Mar/2026:08:00:00 +0000] shop.example \"GET /a HTTP/1.1\" {end}";
+
+        Assert.Null(Formats.Guess(Encoding.UTF8.GetBytes(line)));
+    }
+
+    [Theory]
+    [InlineData("$msec $host$request_uri")]
+    [InlineData("$msec $pid$status")]
+    [InlineData("$msec $remote_addr$pid")]
+    [InlineData("$msec $pid$pipe$http_x_api_key")]
+    [InlineData("$msec $pid$proxy_add_x_forwarded_for")]
+    public void Pattern_InWhichAUsedVariableTouchesAnother_IsRefused(string pattern) =>
+        Assert.Throws<FormatException>(() => PatternFormat.Parse(pattern, Formats.Form));
+
     /// <summary>A request that forward auth answers with 400 reaches no rule. A client without an address stays unknown.</summary>
     [Theory]
     [MemberData(nameof(Requests))]
