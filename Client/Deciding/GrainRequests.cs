@@ -40,7 +40,8 @@ internal static class GrainRequests
         if (request.Key is { } otherKey && rule.NormalizeKey(otherKey) != key)
         {
             throw new ArgumentException(
-                $"The request names the key '{ShownText.Of(otherKey)}', but the grain has the key '{ShownText.Of(key)}'; leave Key out.",
+                $"The request names the key '{ShownText.Of(set.ConcealKey(rule.Id, otherKey))}', "
+                + $"but the grain has the key '{ShownText.Of(key)}'; leave Key out.",
                 nameof(request));
         }
 

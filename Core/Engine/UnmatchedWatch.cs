@@ -11,6 +11,7 @@ namespace Throttle.Core.Engine;
 internal sealed class UnmatchedWatch(UnmatchedRequests then, Action<string>? tell, MonotonicClock clock)
 {
     private const int MostNamed = 10;
+    private const string Hidden = "(hidden)";
     private readonly Lock _gate = new();
     private long _count;
     private long _told;
@@ -32,6 +33,18 @@ internal sealed class UnmatchedWatch(UnmatchedRequests then, Action<string>? tel
         }
     }
 
+    private static string Quote(string? value) => $"'{ShownText.Of(value)}'";
+
+    /// <summary>Returns the names of the attributes that a rule hashes, or that evidently hold a secret.</summary>
+    private static HashSet<string> SecretsOf(RuleSet set, Attributes attributes)
+    {
+        var hashed = set.Rules.SelectMany(rule => rule.Key).Where(part => part.Hashes).Select(part => part.Attribute).ToHashSet();
+
+        // An empty value hides nothing, and often is the mistake.
+        var filled = attributes.Where(attribute => attribute.Value.Length > 0).Select(attribute => attribute.Name);
+        return [.. filled.Where(name => SecretNames.Has(name) || hashed.Contains(name, StringComparer.OrdinalIgnoreCase))];
+    }
+
     private bool IsTime(long count, out long since)
     {
         lock (_gate)
@@ -46,14 +59,22 @@ internal sealed class UnmatchedWatch(UnmatchedRequests then, Action<string>? tel
 
     private string Describe(RuleSet set, in Attributes attributes, long since)
     {
+        var secrets = SecretsOf(set, attributes);
         var names = new List<string>();
         for (var i = 0; i < Math.Min(attributes.Count, MostNamed); i++)
         {
-            names.Add($"{ShownText.Of(attributes[i].Name)} '{ShownText.Of(attributes[i].Value)}'");
+            var (name, value) = attributes[i];
+            names.Add($"{ShownText.Of(name)} {(secrets.Contains(name) ? Hidden : Quote(value))}");
         }
 
         var last = names.Count == 0 ? "has no attributes" : $"has {string.Join(", ", names)}{(attributes.Count > MostNamed ? ", …" : "")}";
         var nearest = set.FindNearest(attributes) is var (rule, reason) ? $"Rule '{rule.Id}' came nearest: {reason}." : "There are no rules.";
+        foreach (var name in secrets)
+        {
+            // The reason quotes the value that a condition has tested.
+            nearest = nearest.Replace(Quote(attributes.Find(name)), Hidden, StringComparison.Ordinal);
+        }
+
         return string.Create(CultureInfo.InvariantCulture, $"Requests that matched no rule since this was last said: {since}, {(Refuses ? "refused" : "allowed")}. The last one {last}. {nearest}");
     }
 }

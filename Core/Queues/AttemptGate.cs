@@ -91,18 +91,20 @@ internal sealed class AttemptGate(Func<IThrottle> throttle, IRules rules, TimePr
         return false;
     }
 
-    private static ThrottleRequest RequestOf(Rule rule, string key)
+    /// <summary>Returns the key of the other rule's bucket. A value that the queue has hashed is not hashed again.</summary>
+    private static string KeyOf(Rule rule, Rule other, Attributes attributes)
     {
-        var values = rule.Key.Count == 1 ? [key] : BucketKey.Split(key);
-        var attributes = rule.Key.Select(part => part.Attribute).Zip(values).DistinctBy(pair => pair.First);
-        return new([.. attributes], MaxWait: MaxWait) { Rule = rule.Deliver!.CountsAgainst };
+        return BucketKey.Of([.. other.Key.Select(ValueOf)]);
+
+        string ValueOf(KeyPart part)
+        {
+            var value = attributes.Find(part.Attribute) ?? "";
+            return rule.Hashes(part.Attribute) ? part.Normalize(value) : part.ConvertAttribute(value);
+        }
     }
 
-    private static LineName LineOf(Rule rule, Rule? other, ThrottleRequest request)
-    {
-        var values = (other?.Key ?? []).Select(part => part.Normalize(request.Attributes.Find(part.Attribute) ?? ""));
-        return new(rule.Id, request.Rule!, BucketKey.Of([.. values]));
-    }
+    private static LineName LineOf(Rule rule, Rule? other, ThrottleRequest request) =>
+        new(rule.Id, request.Rule!, other is null ? "" : KeyOf(rule, other, request.Attributes));
 
     /// <summary>
     /// Returns the ticks until a bucket has its headroom again: the refill of a moment, and half of its burst at most. This costs no rate.
@@ -136,6 +138,16 @@ internal sealed class AttemptGate(Func<IThrottle> throttle, IRules rules, TimePr
 
         line.First.Release();
         Leave(name, line);
+    }
+
+    private ThrottleRequest RequestOf(Rule rule, string key)
+    {
+        var values = rule.Key.Count == 1 ? [key] : BucketKey.Split(key);
+        var attributes = rule.Key.Select(part => part.Attribute).Zip(values).DistinctBy(pair => pair.First);
+        var request = new ThrottleRequest([.. attributes], MaxWait: MaxWait) { Rule = rule.Deliver!.CountsAgainst };
+
+        // The engine hashes every attribute, so a hash must travel as a key.
+        return rule.HashesKey() && FindRule(request) is { } other ? request with { Key = KeyOf(rule, other, request.Attributes) } : request;
     }
 
     private Rule? FindRule(ThrottleRequest request)

@@ -47,7 +47,7 @@ internal static class CountedRules
         var needed = RuleNames.ReadBy(rules[place] with { Match = [] });
         var missing = string.Join(", ", needed.Except(queue.Key.Select(part => part.Attribute), StringComparer.Ordinal));
         return missing.Length == 0
-            ? null
+            ? HashFaultOf(queue, rules[place])
             : $"{Field} names '{id}', which needs attributes that this queue's key lacks: {missing}; add them, or name another rule";
     }
 
@@ -61,5 +61,21 @@ internal static class CountedRules
             where named.Contains(rule.Id) && rule is { OnlyByName: false, Match.Count: 0, Mode: not RuleMode.Off }
             select new RuleWarning(rule.Id, "deliveries count against it, and it also limits ordinary requests; "
                 + "add only-by-name: true, or a match for the requests that share it.");
+    }
+
+    /// <summary>A queue knows only the hash of a value. The other rule must make the same hash of it, and need nothing else of it.</summary>
+    private static string? HashFaultOf(Rule queue, Rule other)
+    {
+        foreach (var part in queue.Key.Where(part => part.Hashes))
+        {
+            var rest = other with { Match = [], Key = [.. other.Key.Where(own => !own.Equals(part))] };
+            if (RuleNames.ReadBy(rest).Contains(part.Attribute, StringComparer.Ordinal))
+            {
+                return $"{Field} names '{other.Id}', which needs the value of '{part.Attribute}', but this queue keeps only its hash; "
+                    + $"let that rule use the attribute only as the key part '{part}'";
+            }
+        }
+
+        return null;
     }
 }

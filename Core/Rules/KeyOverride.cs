@@ -67,7 +67,7 @@ public sealed record KeyOverride(string Rule, string Key, LimiterSpec Limit, Edi
 
         // This is not one of the faults, because a stored override must stay readable when the key of its rule changes.
         return KeyPattern.Of(key)?.ObstacleIn(rule) is { } obstacle
-            ? throw new InvalidRulesException([new("key", $"Override of '{ShownText.Of(Key)}': {obstacle}.")])
+            ? throw new InvalidRulesException([new("key", $"Override of '{ShownKey(rule)}': {obstacle}.")])
             : this with { Key = key, Then = [] };
     }
 
@@ -76,7 +76,7 @@ public sealed record KeyOverride(string Rule, string Key, LimiterSpec Limit, Edi
     public IReadOnlyList<RuleFault> Faults(Rule? rule = null)
     {
         var faults = new List<RuleFault>();
-        void Add(string path, string message) => faults.Add(new(path, $"Override of '{ShownText.Of(Key)}': {message}."));
+        void Add(string path, string message) => faults.Add(new(path, $"Override of '{ShownKey(rule)}': {message}."));
         OverrideFields.Check(this, Add);
         if (rule is not null && ObstacleIn(rule) is { } obstacle)
         {
@@ -104,6 +104,8 @@ public sealed record KeyOverride(string Rule, string Key, LimiterSpec Limit, Edi
     /// <summary>Returns the limit that the key has under a rule without an obstacle.</summary>
     internal LimiterSpec LimitIn(Rule rule) =>
         Plan is null ? Billing.Inherit(OverrideCalendar.Inherit(Limit, rule), rule) : rule.LimitFor(Plan);
+
+    private string ShownKey(Rule? rule) => ShownText.Of(rule?.ConcealPattern(Key) ?? Key);
 
     private string? ObstacleToAlgorithm(Rule rule) => AlgorithmsOf(rule) switch
     {

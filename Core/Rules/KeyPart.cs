@@ -5,14 +5,19 @@ using Throttle.Core.Rules.Patterns;
 namespace Throttle.Core.Rules;
 
 /// <summary>
-/// One attribute of a rule's key, and how its value is converted: <c>user</c>, <c>ip/64</c>, <c>ip/24,56</c>, <c>user|trim|lower</c>.
+/// One attribute of a rule's key, and how its value is converted: <c>user</c>, <c>ip/64</c>, <c>ip/24,56</c>, <c>user|trim|lower</c>,
+/// <c>x-api-key|hash</c>.
 /// </summary>
 /// <remarks>
 /// <list type="bullet">
 /// <item><c>/64</c> uses the block that contains the address. A number up to 32 is a prefix length for IPv4, a larger one for IPv6. Two
 /// numbers are one of each, IPv4 first. An address of the other version stays whole, and a text that is not an address stays as it
 /// is.</item> <item><c>|trim</c> removes blanks at both ends, and <c>|lower</c> converts to lower case. Trimming comes first, and the case
-/// last.</item> <item>An attribute that holds an address (<see cref="AddressText.IsAddressAttribute"/>) is always used in canonical
+/// after the block.</item>
+/// <item><c>|hash</c> comes last. It drops a leading <c>Bearer</c>, and uses <c>sha256:</c> and the first 32 hexadecimal digits of the
+/// SHA-256 hash of the rest in UTF-8. An empty value stays empty.</item>
+/// <item>In the attribute <c>authorization</c>, and before a hash, the schemes <c>Bearer</c> and <c>Basic</c> have one spelling.</item>
+/// <item>An attribute that holds an address (<see cref="AddressText.IsAddressAttribute"/>) is always used in canonical
 /// form.</item> <item>A backslash removes the special meaning of the next character, for names that contain <c>/</c>, <c>|</c>, <c>,</c> or
 /// <c>\</c>.</item>
 /// </list>
@@ -20,6 +25,9 @@ namespace Throttle.Core.Rules;
 /// </remarks>
 public sealed class KeyPart : IEquatable<KeyPart>
 {
+    /// <summary>Stands for a piece of a secret in a pattern that can never match.</summary>
+    internal const string HiddenPiece = "…";
+
     private const string Special = "/|,\\";
 
     private readonly int? _v4;
@@ -27,6 +35,7 @@ public sealed class KeyPart : IEquatable<KeyPart>
     private readonly bool _isAddress;
     private readonly bool _trims;
     private readonly bool _lowers;
+    private readonly bool _hasScheme;
     private readonly string _text;
 
     /// <summary>Reads a part as written in a rule file.</summary>
@@ -45,11 +54,13 @@ public sealed class KeyPart : IEquatable<KeyPart>
         {
             _trims |= word is "trim";
             _lowers |= word is "lower";
-            Fault ??= word is "trim" or "lower" ? null : $"has '{ShownText.Of(word)}' after a bar; use trim or lower";
+            Hashes |= word is "hash";
+            Fault ??= word is "trim" or "lower" or "hash" ? null : $"has '{ShownText.Of(word)}' after a bar; use trim, lower or hash";
         }
 
         _isAddress = _v4 is not null || _v6 is not null || AddressText.IsAddressAttribute(Attribute);
-        IsPlain = !_isAddress && !_trims && !_lowers;
+        _hasScheme = Hashes || AuthScheme.IsIn(Attribute);
+        IsPlain = !_isAddress && !_trims && !_lowers && !_hasScheme;
         _text = Fault is null ? Write() : text;
     }
 
@@ -61,6 +72,9 @@ public sealed class KeyPart : IEquatable<KeyPart>
 
     /// <summary>The fault, as the second half of a sentence, or null.</summary>
     internal string? Fault { get; }
+
+    /// <summary>Whether the key has the hash of the value.</summary>
+    internal bool Hashes { get; }
 
     /// <summary>Whether the part uses a block of addresses.</summary>
     internal bool TakesBlock => _v4 is not null || _v6 is not null;
@@ -84,6 +98,10 @@ public sealed class KeyPart : IEquatable<KeyPart>
     /// Returns a value as it appears in the key. Normalizing twice changes nothing, so a bucket is found by its key and by any spelling of
     /// it. Nothing is allocated when the value is already normalized.
     /// </summary>
+    /// <remarks>
+    /// Under <c>|hash</c>, a value that has the form of a hash is kept. So do not pass a value that a client has chosen, because the
+    /// client could send another one's hash. <see cref="RuleExtensions.KeyOf"/> hashes every value.
+    /// </remarks>
     public string Normalize(string value)
     {
         ArgumentNullException.ThrowIfNull(value);
@@ -92,9 +110,8 @@ public sealed class KeyPart : IEquatable<KeyPart>
             return value;
         }
 
-        value = _trims ? value.Trim() : value;
-        value = _isAddress ? NormalizeAddress(value) : value;
-        return _lowers ? value.ToLowerInvariant() : value;
+        value = Respell(value);
+        return Hashes ? KeyHash.Normalize(value) : value;
     }
 
     /// <summary>Returns the part as written in a rule file.</summary>
@@ -109,10 +126,32 @@ public sealed class KeyPart : IEquatable<KeyPart>
     /// <inheritdoc/>
     public override int GetHashCode() => string.GetHashCode(_text, StringComparison.Ordinal);
 
+    /// <summary>Returns the value of a request's attribute as it appears in the key.</summary>
+    /// <remarks>It hashes a hash again. Otherwise a reader of a list could spend a customer's quota by sending the listed key.</remarks>
+    internal string ConvertAttribute(string value)
+    {
+        if (IsPlain)
+        {
+            return value;
+        }
+
+        value = Respell(value);
+        return Hashes ? KeyHash.Of(AuthScheme.WithoutBearer(value)) : value;
+    }
+
+    /// <summary>Whether a star beside this piece would stand for a part of a hashed value.</summary>
+    internal bool IsCutBy(string piece) => Hashes && piece.Length > 0 && !KeyHash.IsHash(piece);
+
     /// <summary>Returns the start or the end of a value as it appears in the key.</summary>
     internal string NormalizePiece(string piece, bool isStart)
     {
         piece = !_trims ? piece : isStart ? piece.TrimStart() : piece.TrimEnd();
+        if (Hashes)
+        {
+            return IsCutBy(piece) ? HiddenPiece : piece;
+        }
+
+        piece = _hasScheme && isStart ? AuthScheme.Respell(piece) : piece;
         if (!_isAddress || !piece.Contains(':', StringComparison.Ordinal) || !piece.All(c => char.IsAsciiHexDigit(c) || c is ':' or '/'))
         {
             return _lowers ? piece.ToLowerInvariant() : piece;
@@ -194,6 +233,15 @@ public sealed class KeyPart : IEquatable<KeyPart>
     private static bool TryRead(string text, out int length) =>
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out length) && length is >= 1 and <= 128 && text[0] != '0';
 
+    /// <summary>Applies every conversion but the hash.</summary>
+    private string Respell(string value)
+    {
+        value = _trims ? value.Trim() : value;
+        value = _hasScheme ? AuthScheme.Respell(value) : value;
+        value = _isAddress ? NormalizeAddress(value) : value;
+        return _lowers ? value.ToLowerInvariant() : value;
+    }
+
     private string NormalizeAddress(string value)
     {
         if (!TakesBlock)
@@ -229,6 +277,6 @@ public sealed class KeyPart : IEquatable<KeyPart>
             text.Append('/').AppendJoin(',', new[] { _v4, _v6 }.Where(length => length is not null));
         }
 
-        return text.Append(_trims ? "|trim" : "").Append(_lowers ? "|lower" : "").ToString();
+        return text.Append(_trims ? "|trim" : "").Append(_lowers ? "|lower" : "").Append(Hashes ? "|hash" : "").ToString();
     }
 }

@@ -19,12 +19,13 @@ internal readonly record struct KeyPattern(string Text, KeyPatternKind Kind)
     }
 
     /// <summary>Writes a key or a pattern as the rule writes the keys of requests, so that all spellings of it mean the same buckets.</summary>
+    /// <remarks>Under a rule that hashes, the result has no piece of a secret, even if the pattern is invalid. It then stays invalid.</remarks>
     public static string Normalize(Rule rule, string key) => Of(key) switch
     {
         { Kind: KeyPatternKind.Whole } whole => Write(rule.NormalizeKey(whole.Text)),
         { Kind: KeyPatternKind.Start } start => Write(start.NormalizedFor(rule)) + "*",
         { } end => "*" + Write(end.NormalizedFor(rule)),
-        null => key,
+        null => rule.HashesKey() ? $"{KeyPart.HiddenPiece}*{KeyPart.HiddenPiece}" : key,
     };
 
     /// <summary>Normalizes a key or a pattern for a rule, if the rule exists.</summary>
@@ -48,6 +49,15 @@ internal readonly record struct KeyPattern(string Text, KeyPatternKind Kind)
                 ? $"the keys of the rule have {parts.Count} values, and this one has {values.Count}; "
                     + $"join the values of {string.Join(", ", parts.Select(part => part.Attribute))} with |{otherWay}"
             : Kind == KeyPatternKind.Whole ? parts.Zip(values, (part, value) => part.ObstacleFor(value)).FirstOrDefault(obstacle => obstacle is not null)
+            : ObstacleAtStar(parts, values);
+    }
+
+    private string? ObstacleAtStar(ValueList<KeyPart> parts, List<string> values)
+    {
+        var isStart = Kind == KeyPatternKind.Start;
+        var part = parts[isStart ? values.Count - 1 : parts.Count - values.Count];
+        return part.IsCutBy(isStart ? values[^1] : values[0])
+            ? $"the star cuts the value of {part}, and a hash keeps no piece of its value; name the whole value, or use a rule that matches it"
             : null;
     }
 
@@ -57,6 +67,11 @@ internal readonly record struct KeyPattern(string Text, KeyPatternKind Kind)
     private string NormalizedFor(Rule rule)
     {
         var (parts, values, isStart) = (rule.Key, ValuesFor(rule), Kind == KeyPatternKind.Start);
+        if (values.Count > parts.Count && rule.HashesKey())
+        {
+            return rule.NormalizeKey(Text);
+        }
+
         if (values.Count > parts.Count || parts.All(part => part.IsPlain))
         {
             return Text;

@@ -38,6 +38,10 @@ public static class RuleExtensions
     /// Converts a key to the form that the rule makes of its values, so that other spellings find the same bucket. A text with the wrong
     /// number of values is returned unchanged, and so is a key that is already normalized.
     /// </summary>
+    /// <remarks>
+    /// For a part with <c>|hash</c>, the key may have the secret or its hash. If such a rule gets the wrong number of values, any of them
+    /// may be the secret, so all are hashed.
+    /// </remarks>
     public static string NormalizeKey(this Rule rule, string key)
     {
         ArgumentNullException.ThrowIfNull(rule);
@@ -52,7 +56,7 @@ public static class RuleExtensions
         {
             if (!part.IsPlain)
             {
-                return NormalizeSeveral(parts, key);
+                return NormalizeSeveral(rule, key);
             }
         }
 
@@ -166,12 +170,13 @@ public static class RuleExtensions
 
     private static bool HasBuckets(Rule rule) => rule.AllLimits.Any(limit => limit.HasBuckets);
 
-    private static string NormalizeSeveral(ReadOnlySpan<KeyPart> parts, string key)
+    private static string NormalizeSeveral(Rule rule, string key)
     {
+        var parts = rule.Key.AsSpan();
         var values = BucketKey.Split(key);
         if (values.Count != parts.Length)
         {
-            return key;
+            return rule.HashesKey() ? BucketKey.Of([.. values.Select(KeyHash.Normalize)]) : key;
         }
 
         var normalized = new string[parts.Length];
@@ -185,7 +190,7 @@ public static class RuleExtensions
 
     private static string ValueOf(Rule rule, in Attributes attributes, KeyPart part, string? missing)
     {
-        var value = part.Normalize(Need(rule, attributes, part.Attribute, missing));
+        var value = part.ConvertAttribute(Need(rule, attributes, part.Attribute, missing));
         return attributes.AreBoundInKeys ? BucketKey.Bound(value) : value;
     }
 

@@ -18,7 +18,13 @@ public static class RuleFields
     private static readonly FieldTable<Rule> Table = new(
         Usual,
         new Field<Rule, ValueList<Condition>>("match", new MatchKind(), r => r.Match, (r, v) => r with { Match = v }, "Conditions that must all hold; without any, every request matches."),
-        new Field<Rule, ValueList<KeyPart>>("key", new KeyKind(), r => r.Key, (r, v) => r with { Key = v }, "Attributes whose values make the bucket; without any, there is one bucket for all."),
+        new Field<Rule, ValueList<KeyPart>>(
+            "key",
+            new KeyKind(),
+            r => r.Key,
+            (r, v) => r with { Key = v },
+            "Attributes whose values make the bucket; without any, there is one bucket for all. "
+            + "A name can end in the conversions |trim, |lower and |hash. Use |hash for a secret, such as an API key."),
         new Field<Rule, RuleLimit>("limit", new LimitKind(), r => new(r.Limit, r.Plans), (r, v) => r with { Limit = v.Limit, Plans = v.Plans }, "The algorithm and its numbers, or a limit for each plan.") { IsRequired = true },
         new Field<Rule, Delivery?>("deliver", Delivery.Kind, r => r.Deliver, (r, v) => r with { Deliver = v }, "How a queue delivers the work handed over to it."),
         new Field<Rule, Cost>("cost", new CostKind(), r => r.Cost, (r, v) => r with { Cost = v }, "The price of one unit of a request."),

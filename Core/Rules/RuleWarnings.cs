@@ -27,7 +27,8 @@ internal static class RuleWarnings
             .Concat(DeadValues.Of(rule))
             .Concat(SmallWindowsOf(rule))
             .Concat(WorkQueueRules.Warnings(rule))
-            .Concat(UrlPlaceholders.Warnings(rule));
+            .Concat(UrlPlaceholders.Warnings(rule))
+            .Concat(SecretNames.Warnings(rule));
 
     /// <summary>Describes the effect of a crash on a long limit in memory that fails closed; null for any other rule.</summary>
     public static string? LockoutAfterCrash(Rule rule)

@@ -175,6 +175,19 @@ public abstract class DrainContract(Durability? durability) : IAsyncLifetime
         Assert.Empty(await _queues.ListDeadLettersAsync("mail").ToArrayAsync());
     }
 
+    [Theory]
+    [InlineData("user")]
+    [InlineData("user|hash")]
+    public async Task OtherRule_ThatHashes_CountsDeliveriesInTheBucketOfRequests(string part)
+    {
+        await UseAsync(new() { CountsAgainst = "daily" }, other: LimitBy.FixedWindow("daily", 5, "1d", "user|hash"), key: part);
+        await FillAsync(2, "secret");
+
+        await RunUntilAsync(() => _worker.Of(new KeyPart(part).Normalize("secret")).Count == 2, Second);
+
+        Assert.Equal(2, (await Throttle.AcquireAsync(new ThrottleRequest([("user", "secret")]) { Rule = "daily" })).Remaining);
+    }
+
     [Fact]
     public async Task OtherRule_WithAUsedUpQuota_HoldsOnlyThatKey_WhoseItemsCanBeCancelled()
     {
@@ -317,12 +330,12 @@ public abstract class DrainContract(Durability? durability) : IAsyncLifetime
 
     private static IEnumerable<string> Ids(int count) => Enumerable.Range(0, count).Select(i => $"{i}");
 
-    private async Task UseAsync(Delivery delivery, int capacity = 1_000, Rule? other = null)
+    private async Task UseAsync(Delivery delivery, int capacity = 1_000, Rule? other = null, string key = "user")
     {
         var mail = new Rule
         {
             Id = "mail",
-            Key = ["user"],
+            Key = [key],
             Limit = new QueueSpec(capacity, Rate.Parse("100/s"), TimeSpan.TicksPerHour),
             Deliver = delivery,
             Durability = durability ?? Durability.Auto,
