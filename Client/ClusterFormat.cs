@@ -22,8 +22,11 @@ internal sealed partial class ClusterFormat(
     /// <summary>The format of the last release, which every silo of the cluster reads. docs/upgrading.md lists the formats.</summary>
     public const int Oldest = 4;
 
+    /// <summary>The format from which the key of a rule can have <c>|hash</c>.</summary>
+    public const int HashedValues = 5;
+
     /// <summary>The newest format that this version reads.</summary>
-    public const int Latest = 4;
+    public const int Latest = 5;
 
     /// <summary>The property of the rule grain in which a silo names its format.</summary>
     public const string Property = "throttle-format";
@@ -89,7 +92,9 @@ internal sealed partial class ClusterFormat(
             }
 
             _seen = new(manifest, members, format);
-            if (format < before)
+
+            // Going back to the last release loses no data. Such a silo itself reports rules that it cannot read.
+            if (format < Math.Min(before, Oldest))
             {
                 LogOlderSilo(log, format, before);
             }

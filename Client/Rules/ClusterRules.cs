@@ -77,6 +77,9 @@ public sealed partial class ClusterRules : IRules, IDisposable
     /// <summary>Whether the rules are no longer followed.</summary>
     internal bool IsStopped => _loops.Stopping.IsCancellationRequested;
 
+    /// <summary>Checks edits before they are sent; null to leave that to the rule grain.</summary>
+    internal RuleGate? Gate { get; init; }
+
     // A client can make a reference only after it has connected, and services such as the middleware are created before.
     private IRuleGrain Grain => field ??= _grains.GetRuleGrain();
 
@@ -148,6 +151,10 @@ public sealed partial class ClusterRules : IRules, IDisposable
 
         // Creating the set validates it, so that every fault is reported here, without a call.
         var set = new RuleSet(rules);
+        if (Gate?.FindFaults(set) is { Count: > 0 } faults)
+        {
+            throw new InvalidRulesException(faults);
+        }
 
         RuleWire[] wanted = [.. set.Rules.Select(RuleWire.From)];
         var (author, comment) = note ?? EditNote.Program;

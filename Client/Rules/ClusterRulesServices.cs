@@ -18,6 +18,7 @@ public static class ClusterRulesServices
         ArgumentNullException.ThrowIfNull(services);
         services.AddOptions<ClusterRulesOptions>();
         services.TryAddSingleton<ClusterFormat>();
+        services.TryAddSingleton<RuleGate>();
         services.TryAddSingleton<CallRejections>();
 
         // Polls use real time, whatever clock the buckets have, because they wait for other machines.
@@ -25,7 +26,10 @@ public static class ClusterRulesServices
             provider.GetRequiredService<IGrainFactory>(),
             provider.GetRequiredService<IOptions<ClusterRulesOptions>>().Value,
             provider.GetRequiredKeyedService<TimeProvider>(TimeProviderNames.Messaging),
-            provider.GetRequiredService<ILogger<ClusterRules>>()));
+            provider.GetRequiredService<ILogger<ClusterRules>>())
+        {
+            Gate = provider.GetRequiredService<RuleGate>(),
+        });
         services.TryAddSingleton<IRules>(provider => provider.GetRequiredService<ClusterRules>());
         return services;
     }

@@ -26,6 +26,7 @@ internal sealed partial class RuleGrain(
     SiloContext context,
     RuleRollout rollout,
     RuleFileGate file,
+    RuleGate gate,
     ILogger<RuleGrain> log,
     ContactClock? contact = null) : IGrainBase, IRuleGrain, IPurgeGrain, IErasableGrain, IIncomingGrainCallFilter, IDisposable
 {
@@ -135,6 +136,10 @@ internal sealed partial class RuleGrain(
             }
 
             var set = next(Math.Max(_current.Version, _floor ??= await ReadFloorAsync()) + 1);
+            if (gate.FindFaults(set) is [var fault, ..])
+            {
+                throw new ArgumentException(fault.Message);
+            }
 
             var before = Array.ConvertAll(_current.Rules, rule => rule.ToRule());
             var past = PastLimits.After(_current.Past?.Select(one => one.ToLimits()) ?? [], before, set, _changes.Next());

@@ -4,6 +4,7 @@ using Throttle.Core;
 using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Engine;
 using Throttle.Core.Rules;
+using Throttle.Grains.Interfaces;
 using Throttle.Grains.Membership;
 using Throttle.Tests.Cluster.Harness;
 
@@ -31,6 +32,27 @@ public sealed class ClusterFormatTests
         await cluster.Host.StopSiloAsync(old);
 
         await Eventually.IsTrueAsync(() => seen.Has(ClusterFormat.Latest), "the new format is in use");
+    }
+
+    [Theory]
+    [InlineData(ClusterFormat.HashedValues - 1, true)]
+    [InlineData(ClusterFormat.HashedValues, false)]
+    public async Task HashedKey_IsRefusedOnlyBesideAnOldSilo(int format, bool isRefused)
+    {
+        await using var cluster = await ThrottleCluster.StartAsync(new()
+        {
+            Silos = 1,
+            Services = services => services.AddSingleton(new SiloFormat(format)),
+        });
+        var grain = cluster.Client.GetGrain<IRuleGrain>(IRuleGrain.Key);
+        await cluster.Rules.ReplaceAsync([LimitBy.TokenBucket("a", 1, "1/s", "x-api-key")]);
+        var hashed = LimitBy.TokenBucket("a", 1, "1/s", "x-api-key|hash");
+
+        var ofClient = await Record.ExceptionAsync(() => cluster.Rules.ReplaceAsync([hashed]).AsTask());
+        var ofGrain = await Record.ExceptionAsync(() => grain.ReplaceAsync([RuleWire.From(hashed)], null, "a", null).AsTask());
+
+        Assert.Equal(isRefused ? typeof(InvalidRulesException) : null, ofClient?.GetType());
+        Assert.Equal(isRefused ? typeof(ArgumentException) : null, ofGrain?.GetType());
     }
 
     [Fact]

@@ -1,0 +1,27 @@
+using Throttle.Core.Rules;
+
+namespace Throttle.Client.Rules;
+
+/// <summary>
+/// Finds edits that an older silo could not follow. The rule grain checks them, and so does its caller, because the grain itself may live
+/// on such a silo.
+/// </summary>
+internal sealed class RuleGate(ClusterFormat format)
+{
+    /// <summary>Returns a fault for each rule that some silo cannot read.</summary>
+    public List<RuleFault> FindFaults(RuleSet set)
+    {
+        var faults = new List<RuleFault>();
+        foreach (var (index, rule) in set.Rules.Index())
+        {
+            if (rule.HashesKey() && !format.Has(ClusterFormat.HashedValues))
+            {
+                faults.Add(new(
+                    $"rules[{index}].key",
+                    $"Rule '{rule.Id}': |hash needs version 0.5.0 or later on every silo; finish the upgrade first."));
+            }
+        }
+
+        return faults;
+    }
+}
