@@ -51,6 +51,7 @@ internal sealed partial class AdminBuckets(IThrottle throttle, IRules rules, Aud
     /// <exception cref="FailureException">The bucket gave no answer.</exception>
     public async ValueTask<CreditResult?> TransferAsync(EditNote note, string rule, string key, Transfer transfer)
     {
+        key = rules.Current.ConcealKey(rule, key);
         CreditResult? result;
         try
         {
@@ -81,6 +82,7 @@ internal sealed partial class AdminBuckets(IThrottle throttle, IRules rules, Aud
     /// <exception cref="FactorNotSettableException">The rule does not allow this.</exception>
     public async ValueTask<Factor?> SetFactorAsync(EditNote note, string rule, string key, Factor factor)
     {
+        key = rules.Current.ConcealKey(rule, key);
         var before = (await throttle.RunAsync(rule, key, new FactorOp(null)).ConfigureAwait(false))?.Value;
         var after = await throttle.SetFactorAsync(rule, key, factor).ConfigureAwait(false);
         if (after is not null)

@@ -46,7 +46,8 @@ internal sealed class AuditedRules(IRules store, AuditTrail trail, IRuleHistory?
     {
         var before = await store.SetOverrideAsync(value, Uninterrupted(cancellationToken)).ConfigureAwait(false);
         var after = value.Over(before, trail.Now).ToString();
-        await trail.RecordAsync(value.Note, AuditActions.SetOverride, value.Rule, value.Key, before?.ToString() ?? NoOverride, after)
+        var key = store.Current.ConcealPattern(value.Rule, value.Key);
+        await trail.RecordAsync(value.Note, AuditActions.SetOverride, value.Rule, key, before?.ToString() ?? NoOverride, after)
             .ConfigureAwait(false);
         return before;
     }

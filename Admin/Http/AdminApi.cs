@@ -25,8 +25,9 @@ internal static class AdminApi
         if (services.GetService<IWorkQueues>() is { } queues)
         {
             var work = routes.MapGroup("").WithTags("Queues").Fails(400, 404, 409, 503);
-            QueueEndpoint.Map(work, queues, acceptsWork);
-            FailedWorkEndpoint.Map(work, queues, services.GetRequiredService<IRules>());
+            var rules = services.GetRequiredService<IRules>();
+            QueueEndpoint.Map(work, queues, rules, acceptsWork);
+            FailedWorkEndpoint.Map(work, queues, rules);
             BulkWorkEndpoint.Map(work);
         }
     }

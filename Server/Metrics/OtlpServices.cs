@@ -50,7 +50,13 @@ internal static class OtlpServices
         if (traces.IsSent)
         {
             telemetry.WithTracing(provider => provider
-                .AddAspNetCoreInstrumentation(requests => requests.Filter = context => !HttpRoom.IsForOperators(context))
+                .AddAspNetCoreInstrumentation(requests =>
+                {
+                    requests.Filter = context => !HttpRoom.IsForOperators(context);
+
+                    // This also covers requests that reach no endpoint, such as those without a token.
+                    requests.EnrichWithHttpResponse = (span, _) => KeyInUrl.HideIn(span);
+                })
                 .AddSource([ThrottleTraces.SourceName, .. sources])
                 .AddProcessor(new RequestedSpans())
                 .AddOtlpExporter(traces.Configure));

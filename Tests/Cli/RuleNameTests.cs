@@ -10,9 +10,9 @@ public sealed class RuleNameTests
     [InlineData("key: [ip user]", "is read as one attribute")]
     [InlineData("match: { Path: /a }", "names are case-sensitive")]
     [InlineData("match: { 'plan ': { not: free } }", "never matches the attribute 'plan'")]
-    [InlineData("key: [X-Api-Key]", "write 'x-api-key'")]
+    [InlineData("key: [X-Api-Key|hash]", "write 'x-api-key'")]
     [InlineData("match: { path: '/orders/:id' }", "write '/orders/{id}'")]
-    [InlineData("key: [ip, UserId, x-api-key, größe]", null)]
+    [InlineData("key: [ip, UserId, x-api-key|hash, größe]", null)]
     public async Task Validate_NameThatCannotMatch_IsReportedAndLoads(string field, string? warning)
     {
         using var folder = new TempFolder();

@@ -124,9 +124,10 @@ internal sealed class BucketEndpoint(IThrottle throttle, AdminBuckets admin, IRu
     [OwnIdempotency]
     public async Task<Ok<Bodies.CreditAnswer>> CreditAsync(HttpContext context, string rule, string? key, Body<Bodies.CreditRequest> body)
     {
-        var (id, result) = await TransferAsync(context, rule, key ?? "", body.Value, isDebit: false).ConfigureAwait(false);
+        key = rules.Current.ConcealKey(rule, key ?? "");
+        var (id, result) = await TransferAsync(context, rule, key, body.Value, isDebit: false).ConfigureAwait(false);
         return TypedResults.Ok(new Bodies.CreditAnswer(
-            rule, key ?? "", id, result.Outcome == CreditOutcome.Added, result.Present.Limit, result.Present.Remaining, result.Balance));
+            rule, key, id, result.Outcome == CreditOutcome.Added, result.Present.Limit, result.Present.Remaining, result.Balance));
     }
 
     /// <summary>Takes permits out of a prepaid bucket</summary>
@@ -141,9 +142,10 @@ internal sealed class BucketEndpoint(IThrottle throttle, AdminBuckets admin, IRu
     [OwnIdempotency]
     public async Task<Ok<Bodies.DebitAnswer>> DebitAsync(HttpContext context, string rule, string? key, Body<Bodies.CreditRequest> body)
     {
-        var (id, result) = await TransferAsync(context, rule, key ?? "", body.Value, isDebit: true).ConfigureAwait(false);
+        key = rules.Current.ConcealKey(rule, key ?? "");
+        var (id, result) = await TransferAsync(context, rule, key, body.Value, isDebit: true).ConfigureAwait(false);
         return TypedResults.Ok(new Bodies.DebitAnswer(
-            rule, key ?? "", id, result.Outcome == CreditOutcome.Added, result.Present.Limit, result.Present.Remaining, result.Balance));
+            rule, key, id, result.Outcome == CreditOutcome.Added, result.Present.Limit, result.Present.Remaining, result.Balance));
     }
 
     private static ApiProblem? ProblemOf(string rule, Transfer transfer, CreditResult result) => result.Outcome switch

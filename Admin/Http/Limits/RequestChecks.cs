@@ -1,6 +1,7 @@
 using System.Reflection;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.AspNetCore.Routing;
 
@@ -44,6 +45,12 @@ internal sealed record RequestChecks(bool IsChange, string[] Query, BucketPath? 
 
     private void Check(HttpContext context)
     {
+        if (Path is not null)
+        {
+            // An application that hosts the API has its own telemetry.
+            KeyInUrl.HideIn(context.Features.Get<IHttpActivityFeature>()?.Activity);
+        }
+
         context.Response.Headers.XContentTypeOptions = "nosniff";
         if (IsChange)
         {

@@ -69,7 +69,7 @@ internal sealed partial class ExceptionProblems(IProblemDetailsService? problems
                 return new ApiProblem(bad.StatusCode, "bad-request", bad.Message);
             default:
                 var failure = Failure.WithNewId(FailureReason.Internal);
-                LogUnhandled(log, request.Method, request.Path, failure.Id, e);
+                LogUnhandled(log, request.Method, KeyInUrl.HideInPath(request.Path), failure.Id, e);
                 return new ApiProblem(500, "internal-error", $"The server failed; your request is not the cause. The node's log describes this failure under the id {failure.Id}.")
                 {
                     FailureId = failure.Id,

@@ -77,7 +77,8 @@ internal sealed class FailedWorkEndpoint(IWorkQueues queues, IRules rules)
             throw new ApiProblemException(ApiProblem.InvalidField("after", $"'{after}'", "the field next of the previous page"));
         }
 
-        var page = await WorkCall.CatchAsync(() => ListKeyAsync(rule, key ?? "", failedAfter, most, cancellationToken))
+        var name = rules.Current.ConcealKey(rule, key ?? "");
+        var page = await WorkCall.CatchAsync(() => ListKeyAsync(rule, name, failedAfter, most, cancellationToken))
             .ConfigureAwait(false);
         return TypedResults.Ok(page);
     }

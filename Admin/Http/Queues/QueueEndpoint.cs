@@ -6,17 +6,18 @@ using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.AspNetCore.Routing;
 using Throttle.Core.Failures;
 using Throttle.Core.Queues;
+using Throttle.Core.Rules;
 using Throttle.Core.Time;
 
 namespace Throttle.Server.Http;
 
 /// <summary><c>/v1/queues/{rule}/{key}</c>: adds work to a queue, shows a queue, and cancels work.</summary>
-internal sealed class QueueEndpoint(IWorkQueues queues)
+internal sealed class QueueEndpoint(IWorkQueues queues, IRules rules)
 {
     /// <summary>Adds the endpoints to the server's routes.</summary>
-    public static void Map(IEndpointRouteBuilder routes, IWorkQueues queues, bool acceptsWork)
+    public static void Map(IEndpointRouteBuilder routes, IWorkQueues queues, IRules rules, bool acceptsWork)
     {
-        var endpoint = new QueueEndpoint(queues);
+        var endpoint = new QueueEndpoint(queues, rules);
         foreach (var (key, keyed) in ApiRoutes.WithoutAndWithKey)
         {
             if (acceptsWork)
@@ -67,7 +68,7 @@ internal sealed class QueueEndpoint(IWorkQueues queues)
             throw new ApiProblemException(new ApiProblem(409, "dead-letter", answer.Reason!) { Field = "id", Value = ApiProblem.Shorten(name) });
         }
 
-        var body = new Bodies.WorkAnswer(answer.IsAccepted, rule, key ?? "", name);
+        var body = new Bodies.WorkAnswer(answer.IsAccepted, rule, rules.Current.ConcealKey(rule, key ?? ""), name);
         if (answer.IsAccepted)
         {
             context.MarkRepeated(answer.Status == WorkAnswerStatus.Duplicate);
@@ -92,7 +93,8 @@ internal sealed class QueueEndpoint(IWorkQueues queues)
             ? new Bodies.WorkHead(id, Ticks.ToSeconds(status.HeadAgeTicks), status.HeadAttempts, status.IsDelivering, status.HeadError)
             : null;
         decimal? nextDelivery = status.NextDeliveryTicks is { } next ? Seconds.Of(next) : null;
-        return TypedResults.Ok(new Bodies.WorkQueue(rule, key ?? "", status.Length, status.Bytes, head, nextDelivery, status.Failed)
+        key = rules.Current.ConcealKey(rule, key ?? "");
+        return TypedResults.Ok(new Bodies.WorkQueue(rule, key, status.Length, status.Bytes, head, nextDelivery, status.Failed)
         {
             Delivering = status.Delivering,
             Retrying = status.Retrying,

@@ -60,8 +60,9 @@ internal sealed class OverrideEndpoint(IRules rules, ThrottleApiOptions options)
         var found = rules.Overrides.Get(StoredIdOf(rule), key ?? "", Now)
             ?? rules.Overrides.Get(StoredIdOf(rule), KeyPattern.Normalize(set, rule, key ?? ""), Now)
             ?? (set.IndexOf(rule) is >= 0 and var index ? rules.Overrides.Find(set.Rules[index], set.Rules[index].NormalizeKey(key ?? ""), Now)?.Override : null);
+        var shown = ApiProblem.Shorten(set.ConcealPattern(rule, key ?? ""));
         return found is not null ? TypedResults.Ok(BodyOf(found)) : throw new ApiProblemException(new ApiProblem(
-            404, "no-such-override", $"Rule '{ApiProblem.Shorten(rule)}' has no override for '{ApiProblem.Shorten(key ?? "")}'; GET /v1/overrides lists them.")
+            404, "no-such-override", $"Rule '{ApiProblem.Shorten(rule)}' has no override for '{shown}'; GET /v1/overrides lists them.")
         {
             Field = "key",
         });
@@ -82,7 +83,8 @@ internal sealed class OverrideEndpoint(IRules rules, ThrottleApiOptions options)
         var set = rules.Current;
         var index = set.IndexOf(rule);
         var found = index >= 0 ? set.Rules[index] : throw BucketPath.NoSuchRule(rule);
-        var value = await RuleBody.ReadOverrideAsync(context, found, key ?? "", context.NoteOf().Author).ConfigureAwait(false);
+        key = found.ConcealPattern(key ?? "");
+        var value = await RuleBody.ReadOverrideAsync(context, found, key, context.NoteOf().Author).ConfigureAwait(false);
         try
         {
             value = value.CheckedFor(set);

@@ -6,13 +6,14 @@ using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Throttle.Core.Rules;
 using Throttle.Core.Time;
 using Throttle.Core.Usage;
 
 namespace Throttle.Server.Http;
 
 /// <summary><c>/v1/live</c>, <c>/v1/series</c>, <c>/v1/top</c> and <c>/v1/tail</c>: show recent decisions.</summary>
-internal sealed class ActivityEndpoint(IRecentDecisions recent, ThrottleApiOptions options, IHostApplicationLifetime lifetime)
+internal sealed class ActivityEndpoint(IRecentDecisions recent, IRules rules, ThrottleApiOptions options, IHostApplicationLifetime lifetime)
 {
     private const int DefaultKeys = 20;
 
@@ -109,7 +110,8 @@ internal sealed class ActivityEndpoint(IRecentDecisions recent, ThrottleApiOptio
     {
         await foreach (var second in SecondsAsync(cancellationToken).ConfigureAwait(false))
         {
-            var nodes = await recent.GetRefusalsAsync(rule, key, second, cancellationToken).ConfigureAwait(false);
+            var name = rule is null || key is null ? key : rules.Current.ConcealKey(rule, key);
+            var nodes = await recent.GetRefusalsAsync(rule, name, second, cancellationToken).ConfigureAwait(false);
             foreach (var refusal in nodes.Reports.SelectMany(report => report.Refusals).OrderBy(refusal => refusal.At))
             {
                 yield return new(

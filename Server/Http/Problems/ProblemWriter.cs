@@ -17,7 +17,7 @@ internal sealed class ProblemWriter : IProblemDetailsWriter
 
     private static ApiProblem OfStatus(HttpContext context)
     {
-        var path = ApiProblem.Shorten(context.Request.Path);
+        var path = ApiProblem.Shorten(KeyInUrl.HideInPath(context.Request.Path));
         var allowed = context.Response.Headers.Allow;
         return context.Response.StatusCode switch
         {
