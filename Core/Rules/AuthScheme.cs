@@ -12,7 +12,7 @@ internal static class AuthScheme
     /// <summary>Whether an attribute holds the header <c>Authorization</c>.</summary>
     public static bool IsIn(string attribute) => Ascii.EqualsIgnoreCase(attribute, "authorization");
 
-    /// <summary>Spells a leading scheme as <c>Bearer</c> or <c>Basic</c> with one blank. Nothing is allocated if it is so already.</summary>
+    /// <summary>Spells a leading scheme as <c>Bearer</c> or <c>Basic</c> with one blank. That spelling allocates nothing.</summary>
     public static string Respell(string value)
     {
         if (StartsWith(value, Bearer))
@@ -29,7 +29,8 @@ internal static class AuthScheme
     private static bool StartsWith(string value, string scheme)
     {
         var name = scheme.AsSpan()[..^1];
-        return value.Length > name.Length && value[name.Length] is ' ' or '\t' && Ascii.EqualsIgnoreCase(value.AsSpan(0, name.Length), name);
+        var hasBlank = value.Length > name.Length && value[name.Length] is ' ' or '\t';
+        return hasBlank && Ascii.EqualsIgnoreCase(value.AsSpan(0, name.Length), name);
     }
 
     private static ReadOnlySpan<char> After(string value, string scheme) => value.AsSpan(scheme.Length).TrimStart(Blanks);

@@ -63,7 +63,7 @@ internal static class CountedRules
                 + "add only-by-name: true, or a match for the requests that share it.");
     }
 
-    /// <summary>A queue knows only the hash of a value. The other rule must make the same hash of it, and need nothing else of it.</summary>
+    /// <summary>A queue knows only the hash of a value. The other rule must make the same hash, and not need the value.</summary>
     private static string? HashFaultOf(Rule queue, Rule other)
     {
         foreach (var part in queue.Key.Where(part => part.Hashes))

@@ -19,7 +19,7 @@ internal readonly record struct KeyPattern(string Text, KeyPatternKind Kind)
     }
 
     /// <summary>Writes a key or a pattern as the rule writes the keys of requests, so that all spellings of it mean the same buckets.</summary>
-    /// <remarks>Under a rule that hashes, the result has no piece of a secret, even if the pattern is invalid. It then stays invalid.</remarks>
+    /// <remarks>Under a rule that hashes, the result has no piece of a secret, and an invalid pattern stays invalid.</remarks>
     public static string Normalize(Rule rule, string key) => Of(key) switch
     {
         { Kind: KeyPatternKind.Whole } whole => Write(rule.NormalizeKey(whole.Text)),
@@ -57,7 +57,8 @@ internal readonly record struct KeyPattern(string Text, KeyPatternKind Kind)
         var isStart = Kind == KeyPatternKind.Start;
         var part = parts[isStart ? values.Count - 1 : parts.Count - values.Count];
         return part.IsCutBy(isStart ? values[^1] : values[0])
-            ? $"the star cuts the value of {part}, and a hash keeps no piece of its value; name the whole value, or use a rule that matches it"
+            ? $"the star cuts the value of {part}, and a hash keeps no piece of its value; "
+                + "name the whole value, or use a rule that matches it"
             : null;
     }
 

@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace Throttle.Server.Http;
 
-/// <summary>Keeps the key in a request's URL out of logs and traces. It may be a secret, even if the rule beside it is misspelled.</summary>
+/// <summary>Keeps the key in a request's URL out of logs and traces. It may be a secret, even under a misspelled rule.</summary>
 internal static class KeyInUrl
 {
     private const string Placeholder = "{key}";

@@ -23,7 +23,10 @@ public sealed class HashedKeyTests : IAsyncLifetime, ILoggerProvider
         version: 1
         rules:
           - { id: daily, key: [x-api-key|hash], match: { path: /api/** }, limit: { algorithm: fixed-window, limit: 5, calendar: day } }
-          - { id: pairs, key: [x-api-key|hash, path], match: { path: /api/** }, limit: { algorithm: fixed-window, limit: 50, calendar: day } }
+          - id: pairs
+            key: [x-api-key|hash, path]
+            match: { path: /api/** }
+            limit: { algorithm: fixed-window, limit: 50, calendar: day }
           - { id: prepaid, key: [x-api-key|hash], only-by-name: true, limit: { algorithm: credits, max: 1000 } }
           - id: adaptive
             key: [x-api-key|hash]
@@ -115,7 +118,7 @@ public sealed class HashedKeyTests : IAsyncLifetime, ILoggerProvider
     {
         var at = text.IndexOf(Secret, StringComparison.OrdinalIgnoreCase);
         Assert.True(at < 0, $"The secret is in {place}: {text[Math.Max(0, at - 200)..Math.Max(0, at)]}");
-        Assert.True(text.Contains(witness, StringComparison.Ordinal), $"'{witness}' is not in {place}: {text[..Math.Min(text.Length, 500)]}");
+        Assert.True(text.Contains(witness, StringComparison.Ordinal), $"'{witness}' is not in {place}.");
     }
 
     private async Task AskAsync()
@@ -187,8 +190,8 @@ public sealed class HashedKeyTests : IAsyncLifetime, ILoggerProvider
     {
         string[] paths =
         [
-            "audit", "buckets/daily", "buckets/pairs", "buckets/prepaid", "buckets/adaptive", "cluster", "failed/mail", "history", "overrides",
-            "rules", "series", "top", "top?outcome=allowed", "usage", $"search?key={Hash}", $"explain?rule=daily&key={Hash}",
+            "audit", "buckets/daily", "buckets/pairs", "buckets/prepaid", "buckets/adaptive", "cluster", "failed/mail", "history",
+            "overrides", "rules", "series", "top", "top?outcome=allowed", "usage", $"search?key={Hash}", $"explain?rule=daily&key={Hash}",
         ];
         foreach (var path in paths)
         {
@@ -211,7 +214,8 @@ public sealed class HashedKeyTests : IAsyncLifetime, ILoggerProvider
 
         using var response = await _http.SendAsync(request);
         var text = await response.Content.ReadAsStringAsync();
-        Assert.True(status is null ? response.IsSuccessStatusCode : status == (int)response.StatusCode, $"{line}: {response.StatusCode} {text}");
+        var isExpected = status is null ? response.IsSuccessStatusCode : status == (int)response.StatusCode;
+        Assert.True(isExpected, $"{line}: {response.StatusCode} {text}");
         AssertHidden($"the answer to {line}", $"{response.Headers}{text}");
         return text;
     }
@@ -229,7 +233,8 @@ public sealed class HashedKeyTests : IAsyncLifetime, ILoggerProvider
 
         public bool IsEnabled(LogLevel logLevel) => true;
 
-        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
+        public void Log<TState>(
+            LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
             lines.Enqueue($"{formatter(state, exception)} {exception}");
     }
 }

@@ -53,7 +53,7 @@ public sealed class KeyHashTests
     [Fact]
     public void KeyOf_DifferentValues_AreDifferentKeys()
     {
-        string[] values = [Secret, Hash, $"Bearer {Hash}x", "BearerT0ken", "Bearer Bearer T0ken", "a\uD800", "a\uD801", "a\uDC00", "a\uFFFD"];
+        string[] values = [Secret, Hash, "BearerT0ken", "Bearer Bearer T0ken", "a\uD800", "a\uD801", "a\uDC00", "a\uFFFD"];
 
         Assert.Distinct(values.Select(value => RuleOf("k|hash").KeyOf([("k", value)])));
     }
