@@ -22,8 +22,8 @@ internal sealed partial class ClusterFormat(
     /// <summary>The format of the last release, which every silo of the cluster reads. docs/upgrading.md lists the formats.</summary>
     public const int Oldest = 4;
 
-    /// <summary>The format from which the key of a rule can have <c>|hash</c>.</summary>
-    public const int HashedValues = 5;
+    /// <summary>The format from which the key of a rule can have <c>|hash</c>, and a condition more than 1,000 networks.</summary>
+    public const int HashesAndLongLists = 5;
 
     /// <summary>The newest format that this version reads.</summary>
     public const int Latest = 5;

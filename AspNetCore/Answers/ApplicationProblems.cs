@@ -24,9 +24,7 @@ internal static class ApplicationProblems
                 return;
             }
 
-            // MVC's writer claims the problems of all controllers, and writes only those of API controllers.
-            var isClaimed = await service!.TryWriteAsync(new() { HttpContext = context, ProblemDetails = DetailsOf(problem) }).ConfigureAwait(false);
-            if (isClaimed && (context.Response.HasStarted || context.Response.ContentType is not null))
+            if (await TryWriteAsync(service!, new() { HttpContext = context, ProblemDetails = DetailsOf(problem) }).ConfigureAwait(false))
             {
                 return;
             }
@@ -34,6 +32,28 @@ internal static class ApplicationProblems
 
         await ProblemJson.WriteAsync(context, problem).ConfigureAwait(false);
     }
+
+    private static async Task<bool> TryWriteAsync(IProblemDetailsService service, ProblemDetailsContext problem)
+    {
+        if (!await service.TryWriteAsync(problem).ConfigureAwait(false))
+        {
+            return false;
+        }
+
+        // MVC's writer claims the problems of all controllers, and writes only those of API controllers.
+        var response = problem.HttpContext.Response;
+        foreach (var writer in problem.HttpContext.RequestServices.GetServices<IProblemDetailsWriter>())
+        {
+            if (!IsWritten(response) && writer.CanWrite(problem))
+            {
+                await writer.WriteAsync(problem).ConfigureAwait(false);
+            }
+        }
+
+        return IsWritten(response);
+    }
+
+    private static bool IsWritten(HttpResponse response) => response.HasStarted || response.ContentType is not null;
 
     /// <summary><c>UseStatusCodePages</c> fills an answer that has no body.</summary>
     private static bool WantsStatusPage(HttpContext context) =>

@@ -23,7 +23,6 @@ internal sealed class PathBases(IOptions<ThrottleMiddlewareOptions> options) : I
         next(app);
     };
 
-    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "Without the fields, only a request's own base is known.")]
     private static IEnumerable<PathString> Find(object? step, HashSet<object> seen)
     {
         step = step is Delegate handler ? handler.Target : step;
@@ -32,10 +31,15 @@ internal sealed class PathBases(IOptions<ThrottleMiddlewareOptions> options) : I
             return [];
         }
 
-        var fields = step.GetType().GetFields(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic);
+        var fields = FieldsOf(step.GetType());
         var own = step is UsePathBaseMiddleware ? fields.Select(field => field.GetValue(step)).OfType<PathString>() : [];
         return [.. own, .. fields.Where(MayLeadOn).SelectMany(field => Find(field.GetValue(step), seen))];
     }
+
+    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "Without the fields, only a request's own base is known.")]
+    private static FieldInfo[] FieldsOf(Type? type) => type is null
+        ? []
+        : [.. type.GetFields(BindingFlags.DeclaredOnly | BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic), .. FieldsOf(type.BaseType)];
 
     /// <summary><c>UseMiddleware</c> keeps some middleware as an object in a closure.</summary>
     private static bool MayLeadOn(FieldInfo field) => field.FieldType == typeof(RequestDelegate)

@@ -98,7 +98,8 @@ internal sealed partial class RequestCheck
         names.UnionWith(LoggedHeaders.NamesFor(rules));
         names.UnionWith(_options.Headers.Select(header => header.ToLowerInvariant()));
         names.UnionWith(_services.GetRequiredService<RegisteredParts>().HasHubFilter ? ["hub", "hub-method", "connection"] : []);
-        names.UnionWith(_options.HasOwnUser || _services.GetService<IAuthenticationSchemeProvider>() is not null ? [AttributeNames.User] : []);
+        var hasUsers = _options.HasOwnUser || _services.GetRequiredService<IOptions<AuthenticationOptions>>().Value.Schemes.Any();
+        names.UnionWith(hasUsers ? [AttributeNames.User] : []);
         var hasCode = _options.Attributes is not null || _options.AttributesAsync is not null;
         return new(names, FixOf)
         {

@@ -14,14 +14,25 @@ internal sealed class RuleGate(ClusterFormat format)
         var faults = new List<RuleFault>();
         foreach (var (index, rule) in set.Rules.Index())
         {
-            if (rule.HashesKey() && !format.Has(ClusterFormat.HashedValues))
+            if (NewFeatureOf(rule) is var (field, feature) && !format.Has(ClusterFormat.HashesAndLongLists))
             {
                 faults.Add(new(
-                    $"rules[{index}].key",
-                    $"Rule '{rule.Id}': |hash needs version 0.5.0 or later on every silo; finish the upgrade first."));
+                    $"rules[{index}].{field}",
+                    $"Rule '{rule.Id}': {feature} needs version 0.5.0 or later on every silo; finish the upgrade first."));
             }
         }
 
         return faults;
+    }
+
+    private static (string Field, string Feature)? NewFeatureOf(Rule rule)
+    {
+        if (rule.HashesKey())
+        {
+            return ("key", "|hash");
+        }
+
+        var hasLongList = rule.Match.Any(condition => condition.Patterns.Count > RuleLimits.MaxPatterns);
+        return hasLongList ? ("match", $"a list of more than {RuleLimits.MaxPatterns} patterns") : null;
     }
 }

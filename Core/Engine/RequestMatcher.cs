@@ -131,7 +131,7 @@ internal sealed class RequestMatcher(KeyOverrides overrides, MonotonicClock cloc
 
         if (request is { Key: not null, Rule: null })
         {
-            throw new ArgumentException($"Key is '{request.Key}' without a rule; a key names a bucket of one rule.", nameof(request));
+            throw new ArgumentException("Key is set without a rule; a key names a bucket of one rule.", nameof(request));
         }
     }
 

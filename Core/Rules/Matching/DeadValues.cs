@@ -34,6 +34,11 @@ internal static class DeadValues
         var parts = pattern.Kind == KeyPatternKind.End ? rule.Key.TakeLast(values.Count) : rule.Key;
         foreach (var (part, value) in parts.Zip(values))
         {
+            if (part.Hashes && !part.IsCutBy(value.Trim('*')))
+            {
+                continue;
+            }
+
             var normal = part.Normalize(NormalValue.Of(part.Attribute, value));
             if (value.StartsWith('*'))
             {

@@ -35,9 +35,11 @@ public sealed class ClusterFormatTests
     }
 
     [Theory]
-    [InlineData(ClusterFormat.HashedValues - 1, true)]
-    [InlineData(ClusterFormat.HashedValues, false)]
-    public async Task HashedKey_IsRefusedOnlyBesideAnOldSilo(int format, bool isRefused)
+    [InlineData(ClusterFormat.HashesAndLongLists - 1, true, 0)]
+    [InlineData(ClusterFormat.HashesAndLongLists, false, 0)]
+    [InlineData(ClusterFormat.HashesAndLongLists - 1, true, 1_001)]
+    [InlineData(ClusterFormat.HashesAndLongLists, false, 10_000)]
+    public async Task HashedKeyOrLongList_IsRefusedOnlyBesideAnOldSilo(int format, bool isRefused, int networks)
     {
         await using var cluster = await ThrottleCluster.StartAsync(new()
         {
@@ -46,10 +48,11 @@ public sealed class ClusterFormatTests
         });
         var grain = cluster.Client.GetGrain<IRuleGrain>(IRuleGrain.Key);
         await cluster.Rules.ReplaceAsync([LimitBy.TokenBucket("a", 1, "1/s", "x-api-key")]);
-        var hashed = LimitBy.TokenBucket("a", 1, "1/s", "x-api-key|hash");
+        var list = new Condition("ip", [.. Enumerable.Range(0, networks).Select(i => $"10.{i / 256}.{i % 256}.0/24")]);
+        var rule = networks == 0 ? LimitBy.TokenBucket("a", 1, "1/s", "x-api-key|hash") : LimitBy.TokenBucket("a", 1, "1/s") with { Match = [list] };
 
-        var ofClient = await Record.ExceptionAsync(() => cluster.Rules.ReplaceAsync([hashed]).AsTask());
-        var ofGrain = await Record.ExceptionAsync(() => grain.ReplaceAsync([RuleWire.From(hashed)], null, "a", null).AsTask());
+        var ofClient = await Record.ExceptionAsync(() => cluster.Rules.ReplaceAsync([rule]).AsTask());
+        var ofGrain = await Record.ExceptionAsync(() => grain.ReplaceAsync([RuleWire.From(rule)], null, "a", null).AsTask());
 
         Assert.Equal(isRefused ? typeof(InvalidRulesException) : null, ofClient?.GetType());
         Assert.Equal(isRefused ? typeof(ArgumentException) : null, ofGrain?.GetType());

@@ -259,13 +259,15 @@ public sealed class ForwardAuthTests
     }
 
     [Theory]
-    [InlineData("", "/API/x", false)]
+    [InlineData("", "/API/x", true)]
+    [InlineData("?spellings=exact", "/API/x", false)]
     [InlineData("?path-case=ignore", "/API/x", true)]
     [InlineData("?path-case=ignore&path-case=keep", "/API/x", false)]
-    [InlineData("", "/api", false)]
+    [InlineData("", "/api", true)]
+    [InlineData("?spellings=exact", "/api", false)]
     [InlineData("?last-slash=ignore", "/api", true)]
     [InlineData("?last-slash=ignore", "/api/x/", true)]
-    [InlineData("?last-slash=ignore", "/API", false)]
+    [InlineData("?last-slash=ignore&path-case=keep", "/API", false)]
     [InlineData("?last-slash=ignore&path-case=ignore", "/API/", true)]
     public async Task Path_SpelledOtherwise_IsReadAsItIsSaid(string query, string uri, bool isLimited)
     {

@@ -16,7 +16,7 @@ public sealed class SpellingTests
           - { id: tenants, match: { path: "/t/{tenant}/**" }, key: [tenant], limit: *two }
           - { id: crawlers, match: { agent: "*Googlebot/*" }, limit: *two }
           - { id: scrapers, match: { user-agent: "curl/*" }, limit: *two }
-          - { id: keys, match: { path: /api/** }, key: [x-api-key], limit: *two }
+          - { id: keys, match: { path: /api/** }, key: [x-api-key|hash], limit: *two }
           - { id: tokens, match: { path: /me }, key: [token], limit: *two }
           - { id: jobs, key: [customer], limit: *two }
         """;

@@ -1,0 +1,144 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc;
+using Microsoft.Extensions.Logging;
+using Throttle.Core.Rules;
+using static Throttle.Tests.AspNetCore.Endpoints.SiteApp;
+
+namespace Throttle.Tests.AspNetCore.Endpoints;
+
+/// <summary>Requests that run the same handler spend the same limit, and those of other handlers do not.</summary>
+public sealed class SameHandlerTests
+{
+    private const string Shared = "200 200 429 429";
+
+    [Theory]
+    [InlineData("/login", true)]
+    [InlineData("/identity/login", true)]
+    [InlineData("/login", false)]
+    [InlineData("/identity/login", false)]
+    public async Task PathBase_WithAndWithoutIt_SharesOneBucket(string pattern, bool isBeforeThrottle)
+    {
+        static void UseBase(WebApplication app)
+        {
+            app.UseMiddleware<WithService>().Use((context, next) => next(context)).UsePathBase("/identity");
+            app.MapGet("/login", () => "in");
+            app.MapGet("/admin/login", () => "other");
+        }
+
+        await using var app = await StartAsync(
+            Twice("path", pattern, "ip", "path"), isBeforeThrottle ? UseBase : null, after: isBeforeThrottle ? null : UseBase);
+
+        Assert.Equal(Shared, await app.AskAsync("/login", "/Identity/Login/", "/identity/login", "/login"));
+        Assert.Equal("200 200", await app.AskAsync("/admin/login", "/identity/admin/login"));
+        Assert.Empty(app.Log.Lines);
+    }
+
+    [Theory]
+    [InlineData("/identity/Home/Privacy", "200 200 200")]
+    [InlineData("/Home/Privacy", "200 200 429")]
+    public async Task PathBase_UnderAnExemption_NeitherWidensNorEndsIt(string exempt, string statuses)
+    {
+        var rule = Twice("path", "") with { Match = [Condition.Not("path", exempt)] };
+        await using var app = await StartAsync(rule, app => app.UsePathBase("/identity"));
+
+        Assert.Equal(statuses, await app.StatusesAsync(3, "/identity/Home/Privacy"));
+    }
+
+    [Theory]
+    [InlineData("/orders/{id:int}/verify", "/orders/7/verify", "/orders/007/verify", "/orders/+7/verify", "/orders/8/verify")]
+    [InlineData("/files/n{id:long}.{type?}", "/files/n7", "/files/n07", "/files/n+7", "/files/n7.txt")]
+    [InlineData("/p/{id:decimal}", "/p/7.5", "/p/7.50", "/p/+07.5", "/p/75")]
+    [InlineData("/d/{id:datetime}", "/d/2026-01-02", "/d/2026-1-2", "/d/2026-01-02T00:00", "/d/2026-01-03")]
+    [InlineData(
+        "/g/{id:guid}",
+        "/g/0f8fad5b-d9cb-469f-a165-70867728950e",
+        "/g/0F8FAD5BD9CB469FA16570867728950E",
+        "/g/(0f8fad5b-d9cb-469f-a165-70867728950e)",
+        "/g/1f8fad5b-d9cb-469f-a165-70867728950e")]
+    [InlineData("/typed/{number}/x", "/typed/7/x", "/typed/007/x", "/typed/%207/x", "/typed/70/x")]
+    [InlineData("/unused/{number}", "/Orders/Details/7", "/Orders/Details/0x7", "/orders/details/07/", "/Orders/Details/8")]
+    [InlineData("/unused/{number}", "/Account/Login", "/Account/Login/1", "/Account/Login/2", "/Home/Privacy")]
+    public async Task TypedValue_InAnySpelling_IsOneKey(string route, string plain, string second, string third, string other)
+    {
+        Delegate handler = route.Contains("{number}", StringComparison.Ordinal) ? ([FromRoute(Name = "number")] int n) => $"{n}" : () => "in";
+        await using var app = await StartAsync(Twice("path", "/**", "path"), app => app.MapGet(route, handler));
+
+        Assert.Equal($"{Shared} 200", await app.AskAsync(second, plain, third, plain, other));
+    }
+
+    [Fact]
+    public async Task Parameter_OfARulesPath_KeepsItsCaseAndOneSpellingOfANumber()
+    {
+        await using var app = await StartAsync(Twice("path", "/S/{code}/{n}", "code", "n"), app => app.MapGet("/s/{code}/{n:int}", () => "in"));
+
+        Assert.Equal($"{Shared} 200 200", await app.AskAsync("/s/aB/7", "/S/aB/07/", "/s/aB/7", "/s/aB/+7", "/s/Ab/7", "/s/ab/7"));
+        Assert.Equal(0, (await app.Throttle.InspectAsync("twice", "aB|7"))!.Value.Limiter.Remaining);
+    }
+
+    [Theory]
+    [InlineData("path", "/Account/Login")]
+    [InlineData("route", "/account/login/{id?}")]
+    public async Task Action_UnderTheDefaultRoute_HasOneLimitOfItsOwn(string attribute, string pattern)
+    {
+        await using var app = await StartAsync(Twice(attribute, pattern, "ip"));
+
+        Assert.Equal($"{Shared} 200", await app.AskAsync("/Account/Login/1", "/account/login", "/Account/Login/2", "/Account/Login", "/Home/Privacy"));
+        Assert.Empty(app.Log.Lines);
+    }
+
+    [Fact]
+    public async Task Route_AsAKey_TellsActionsApartAndStillMatchesTheirPattern()
+    {
+        await using var app = await StartAsync(Twice("route", "/{controller=Home}/{action=Index}/{id?}", "ip", "route"));
+
+        Assert.Equal("200 200 200 200 429", await app.AskAsync("/", "/Home/Privacy", "/Account/Login", "/Home/Index", "/Home"));
+        Assert.Empty(app.Log.Lines);
+    }
+
+    [Fact]
+    public async Task Route_InAnotherCase_MatchesAndKeepsItsKey()
+    {
+        await using var app = await StartAsync(Twice("route", "/api/values", "route"));
+
+        Assert.Equal("200 200 429", await app.StatusesAsync(3, "/api/values"));
+        Assert.Equal(0, (await app.Throttle.InspectAsync("twice", "/api/Values"))!.Value.Limiter.Remaining);
+    }
+
+    [Fact]
+    public async Task Head_UnderARuleForGet_CountsUnlessItHasItsOwnHandler()
+    {
+        await using var app = await StartAsync(Twice("method", "GET", "method"), app => app.MapMethods("/probe", ["HEAD"], () => ""));
+
+        Assert.Equal($"{Shared} 200", await app.AskAsync("HEAD /Home/Privacy", "/Home/Privacy", "HEAD /Home/Privacy", "/", "HEAD /probe"));
+    }
+
+    [Theory]
+    [InlineData("/forward/{**rest}", "200 200 429")]
+    [InlineData("/forward/{name}", "200 200 200")]
+    public async Task Semicolon_InAPath_EndsASegmentOnlyIfABackendMayReadIt(string route, string statuses)
+    {
+        await using var app = await StartAsync(Twice("path", "/forward/login"), app => app.MapGet(route, () => "in"));
+
+        Assert.Equal(statuses, await app.StatusesAsync(3, "/forward/login;x"));
+    }
+
+    [Theory]
+    [InlineData("path", "/Home/Privacy", "/identity/Home/Privacy")]
+    [InlineData("path", "/Account/Login", "/Account/Login/1")]
+    [InlineData("path", "/Orders/Details/7", "/Orders/Details/007")]
+    [InlineData("method", "GET", "HEAD /")]
+    [InlineData("route", "/Account/**", "/Account/Login")]
+    public async Task ExactSpellings_MatchOnlyWhatTheRequestHas(string attribute, string pattern, string request)
+    {
+        await using var app = await StartAsync(Twice(attribute, pattern), app => app.UsePathBase("/identity"), options => options.ExactSpellings = true);
+
+        Assert.Equal("200 200 200", await app.AskAsync(request, request, request));
+    }
+
+    /// <summary>ASP.NET Core wraps middleware with a parameter in a closure.</summary>
+    public sealed class WithService(RequestDelegate next)
+    {
+        public Task InvokeAsync(HttpContext context, ILoggerFactory logs) => logs is null ? Task.CompletedTask : next(context);
+    }
+}

@@ -1,0 +1,138 @@
+using System.Net;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.HttpOverrides;
+using Microsoft.Extensions.DependencyInjection;
+using Throttle.AspNetCore.Requests;
+using Throttle.Core;
+using Throttle.Core.Rules;
+using Throttle.Tests.AspNetCore.Templates;
+using static Throttle.Tests.AspNetCore.Endpoints.SiteApp;
+
+namespace Throttle.Tests.AspNetCore.Endpoints;
+
+/// <summary>A mistake in the setup is named once, with its fix. The same setup without it logs no warning.</summary>
+public sealed class SetupWarningTests
+{
+    [Theory]
+    [InlineData("nothing", "10.0.0.9", "10.0.0.9 forwards requests, but is not trusted")]
+    [InlineData("nothing", "203.0.113.9", "TrustedProxies.Parse(\"203.0.113.9\")")]
+    [InlineData("others", "10.0.0.9", "add it to options.Proxies")]
+    [InlineData("others", "203.0.113.9", null)]
+    [InlineData("proxies", "10.0.0.9", null)]
+    [InlineData("framework", "127.0.0.1", null)]
+    [InlineData("own address", "10.0.0.9", null)]
+    public async Task ForwardedHeader_FromAProxyThatIsNotTrusted_IsNamed(string setup, string caller, string? warning)
+    {
+        await using var app = await StartAsync(
+            Twice("path", "/**", "ip"),
+            app =>
+            {
+                app.Use((context, next) =>
+                {
+                    context.Connection.RemoteIpAddress = IPAddress.Parse(caller);
+                    return next(context);
+                });
+                _ = setup == "framework" ? app.UseForwardedHeaders(new() { ForwardedHeaders = ForwardedHeaders.XForwardedFor }) : app;
+            },
+            options =>
+            {
+                options.Proxies = setup switch { "proxies" => TrustedProxies.Parse("10.0.0.0/8"), "others" => TrustedProxies.Loopback, _ => options.Proxies };
+                options.Attributes = setup == "own address" ? _ => [("ip", "192.0.2.1")] : null;
+            });
+
+        await app.StatusesAsync(3, "/", "X-Forwarded-For", "198.51.100.1, 192.0.2.1");
+
+        AssertLogged(app, warning);
+    }
+
+    [Theory]
+    [InlineData("x-api-key|hash", "nothing", "no request has the attribute 'x-api-key'; for a header call options.Headers.Add(\"x-api-key\")")]
+    [InlineData("x-api-key|hash", "header", null)]
+    [InlineData("tenant", "nothing", "The rule 'twice' limits none of these requests, because no request has the attribute 'tenant'")]
+    [InlineData("tenant", "code", "Did you mean 'Tenant'?")]
+    [InlineData("Tenant", "code", null)]
+    [InlineData("plan", "code", null)]
+    [InlineData("region", "code", "no request has the attribute 'region'")]
+    [InlineData("user", "nothing", "add authentication, or set options.User")]
+    [InlineData("user", "authentication", null)]
+    [InlineData("user-agent", "nothing", null)]
+    [InlineData("action", "nothing", null)]
+    public async Task Attribute_ThatNoRequestHas_IsNamed(string key, string setup, string? warning)
+    {
+        await using var app = await StartAsync(
+            Twice("path", "/api/{action}", key),
+            configure: options =>
+            {
+                options.Headers.Add(setup == "header" ? "X-Api-Key" : "X-Other");
+                options.Attributes = setup == "code" ? _ => [("Tenant", "acme"), ("plan", null!)] : null;
+            },
+            addServices: services => _ = setup == "authentication" ? services.AddAuthentication().AddCookie() : null);
+
+        await app.StatusesAsync(101, "/api/values");
+
+        AssertLogged(app, warning);
+    }
+
+    [Fact]
+    public async Task Attribute_OfANamedRuleThatNoRequestHas_IsNamedAtTheFirstRequest()
+    {
+        var rule = LimitBy.SlidingLog("named", 2, "1h", "tenant") with { OnlyByName = true };
+        await using var app = await StartAsync(rule, app => app.MapGet("/named", () => "in").RequireThrottle("named"));
+
+        await app.AskAsync("/");
+        AssertLogged(app, null);
+        await app.AskAsync("/named");
+        AssertLogged(app, "The rule 'named' counts all requests together");
+    }
+
+    [Fact]
+    public void Application_WhoseCodeAsksNoThrottle_IsToldFromOneThatDoes()
+    {
+        _ = System.Reflection.Assembly.Load("Throttle.Samples.Middleware");
+
+        Assert.False(AttributeUses.MayUse([typeof(IThrottle)], "Throttle.Samples.Middleware"));
+        Assert.True(AttributeUses.MayUse([typeof(IThrottle)], typeof(SetupWarningTests).Assembly.GetName().Name));
+    }
+
+    [Theory]
+    [InlineData("path", "/Orders/Details", "it matches '/Orders/Details', but not '/Orders/Details/{id}'")]
+    [InlineData("path", "/Orders/Details/**", null)]
+    [InlineData("path", "/Orders/Details/{id}", null)]
+    [InlineData("path", "/Orders/Details/7", null)]
+    [InlineData("path", "/Home/Index", "but not '/Home' or '/'")]
+    [InlineData("path", "\\/Home/Index", null)]
+    [InlineData("path", "/signin", "but not '/logon'")]
+    [InlineData("path", "/**", null)]
+    [InlineData("route", "/Account/Login", "which no endpoint has; write '/Account/Login/{id?}'")]
+    [InlineData("route", "/api/value", "write '/api/Values'")]
+    [InlineData("route", "/api/**", null)]
+    public async Task Rule_ThatMissesPathsOfItsEndpoint_IsNamedAtTheStart(string attribute, string pattern, string? warning)
+    {
+        await using var app = await StartAsync(Twice(attribute, pattern));
+
+        AssertLogged(app, warning);
+    }
+
+    [Theory]
+    [InlineData(false, "Use DisableThrottle")]
+    [InlineData(true, null)]
+    public async Task DisableRateLimiting_WithoutTheLimiterOfDotNet_IsNamedAtTheStart(bool hasLimiter, string? warning)
+    {
+        await using var app = await StartAsync(
+            Twice("path", "/**"),
+            app =>
+            {
+                app.MapGet("/health", () => "ok").DisableRateLimiting();
+                app.MapGet("/ready", () => "ok").DisableRateLimiting().DisableThrottle();
+            },
+            addServices: services => _ = hasLimiter ? services.AddRateLimiter(_ => { }) : null);
+
+        AssertLogged(app, warning);
+    }
+
+    private static void AssertLogged(TemplateApp app, string? warning)
+    {
+        Assert.True(app.Log.Lines.Count == (warning is null ? 0 : 1), string.Join('\n', app.Log.Lines));
+        Assert.All(app.Log.Lines, line => Assert.Contains(warning!, line, StringComparison.Ordinal));
+    }
+}

@@ -1,0 +1,36 @@
+using Microsoft.AspNetCore.Mvc;
+
+namespace Throttle.Tests.AspNetCore.Endpoints;
+
+/// <summary>The controllers of a site with MVC's default route. They are nested, so that only their own tests find them.</summary>
+public static class Site
+{
+    public sealed class HomeController : Controller
+    {
+        public string Index() => "home";
+
+        public string Privacy() => "privacy";
+    }
+
+    public sealed class AccountController : Controller
+    {
+        public string Login() => "login";
+    }
+
+    public sealed class OrdersController : Controller
+    {
+        public string Details(int? id) => $"order {id}";
+    }
+
+    [ApiController]
+    [Route("api/[controller]")]
+    public sealed class ValuesController : ControllerBase
+    {
+        [HttpGet]
+        public string Get() => "values";
+
+        [HttpGet("/signin")]
+        [HttpGet("/logon")]
+        public string SignIn() => "signed in";
+    }
+}
