@@ -25,13 +25,20 @@ internal static class AttributeUses
     public static bool IsKnownTo(Type attribute, string? application) =>
         RuntimeFeature.IsDynamicCodeSupported && UsersOf(attribute.Assembly.GetName().Name, application).Any();
 
-    /// <summary>Whether the code of an application may use one of some types of this assembly. It is true unless the search shows otherwise.</summary>
+    /// <summary>
+    /// Whether the code of an application may use one of some types of this assembly. It is true unless the search shows otherwise.
+    /// </summary>
     [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "Code that was trimmed uses nothing.")]
     public static bool MayUse(Type[] types, string? application)
     {
-        var users = RuntimeFeature.IsDynamicCodeSupported ? UsersOf(typeof(AttributeUses).Assembly.GetName().Name, application).ToList() : [];
+        if (!RuntimeFeature.IsDynamicCodeSupported || IsLibrary(application))
+        {
+            return true;
+        }
+
+        var users = UsersOf(typeof(AttributeUses).Assembly.GetName().Name, application).ToList();
         users.RemoveAll(user => user.GetName().Name is "Throttle.AspNetCore" or "Throttle.Hosting" or "Throttle.RuleFiles");
-        return !RuntimeFeature.IsDynamicCodeSupported || IsLibrary(application) || users.Exists(user => RefersTo(user.ManifestModule, types));
+        return users.Exists(user => RefersTo(user.ManifestModule, types));
     }
 
     /// <summary>Names a type or a method for people. A lambda has the name of the type in which it is written.</summary>

@@ -210,7 +210,11 @@ public readonly struct Attributes : IReadOnlyCollection<(string Name, string Val
         var ofPath = ignored.HasFlag(OtherSpellings.PathCase) ? IgnoredSpelling.PathCase : IgnoredSpelling.None;
         ofPath |= ignored.HasFlag(OtherSpellings.LastSlash) ? IgnoredSpelling.LastSlash : IgnoredSpelling.None;
         var reading = ofPath == IgnoredSpelling.None ? this : Ignoring(Ignores | ofPath);
-        return reading with { MatchesAliases = ignored.HasFlag(OtherSpellings.Aliases), Spellings = Spellings & ~OtherSpellings.Parameters };
+        return reading with
+        {
+            MatchesAliases = ignored.HasFlag(OtherSpellings.Aliases),
+            Spellings = Spellings & ~OtherSpellings.Parameters,
+        };
     }
 
     /// <summary>Returns the request as a servlet container reads it; null if that is no other reading.</summary>
@@ -237,7 +241,8 @@ public readonly struct Attributes : IReadOnlyCollection<(string Name, string Val
     }
 
     /// <summary>Returns other attributes, which are compared and put into keys like these, but have no other spellings.</summary>
-    internal Attributes WithValues((string Name, string Value)[] items) => new(items, items.Length, this) { Spellings = OtherSpellings.None };
+    internal Attributes WithValues((string Name, string Value)[] items) =>
+        new(items, items.Length, this) { Spellings = OtherSpellings.None };
 
     /// <summary>Returns these attributes behind others, which replace those of their names.</summary>
     internal Attributes Behind(ReadOnlySpan<(string Name, string Value)> first) =>

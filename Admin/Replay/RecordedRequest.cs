@@ -106,7 +106,8 @@ internal sealed class RecordedRequest(RequestForm form)
 
         var at = At ?? throw new InvalidOperationException("No field has told the instant.");
         Add(LoggedHeaders.UserAgent, Find(LoggedHeaders.Agent));
-        return new ReplayEntry(at, ReplayOp.Acquire, _paths is { Length: > 1 } ? ThrottleRequest.AllOf([.. _paths.Select(WithPath)]) : RequestOf(_items))
+        var request = _paths is { Length: > 1 } ? ThrottleRequest.AllOf([.. _paths.Select(WithPath)]) : RequestOf(_items);
+        return new ReplayEntry(at, ReplayOp.Acquire, request)
         {
             IsCutOff = isCutOff,
             PathFault = _pathFault,

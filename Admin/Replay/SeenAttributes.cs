@@ -31,7 +31,8 @@ internal sealed class SeenAttributes(RuleSet rules)
         foreach (var rule in rules.Rules.Where(rule => rule.Mode != RuleMode.Off && !IsTargetOfPath(rule)))
         {
             var read = RuleNames.ReadBy(rule).Except(RuleView.ParametersOf(rule.Match), StringComparer.Ordinal).ToList();
-            var lacking = read.TrueForAll(_missing.Contains) ? read : [.. RuleNames.RequiredBy(rule).Intersect(read).Where(_missing.Contains)];
+            var required = RuleNames.RequiredBy(rule).Intersect(read);
+            var lacking = read.TrueForAll(_missing.Contains) ? read : [.. required.Where(_missing.Contains)];
             if (lacking.Count > 0)
             {
                 yield return $"Rule '{rule.Id}' was not tested: no line has '{string.Join("' or '", lacking)}'.{Nearest.Hint(lacking[0].Trim(), _seen)}";

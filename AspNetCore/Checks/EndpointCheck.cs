@@ -119,7 +119,8 @@ internal sealed partial class EndpointCheck(IServiceProvider services) : IStartC
             from endpoint in endpoints
             where !hasOwnLimiter && endpoint.Metadata.GetMetadata<IThrottleMetadata>() is null
             where endpoint.Metadata.GetMetadata<DisableRateLimitingAttribute>() is not null
-            select $"Endpoint '{endpoint.DisplayName}' is still limited, because DisableRateLimiting is for .NET's own limiter. Use DisableThrottle";
+            select $"Endpoint '{endpoint.DisplayName}' is still limited, because DisableRateLimiting is for .NET's own limiter. "
+                + "Use DisableThrottle";
         if (RulesInForce.Of(services) is not { } rules)
         {
             return exempt;

@@ -40,7 +40,8 @@ internal sealed class RuleCoverage(IReadOnlyList<Endpoint> endpoints, ThrottleMi
             from pattern in condition.Patterns
             let compiled = Compile(rule with { Match = [new(AttributeNames.Route, pattern)] }, AttributeNames.Route)!.Value
             where !all.Exists(compiled.IsMatch)
-            let similar = routes.Find(route => route.StartsWith($"{pattern}/{{", StringComparison.OrdinalIgnoreCase)) ?? Nearest.Of(pattern, routes)
+            let longer = routes.Find(route => route.StartsWith($"{pattern}/{{", StringComparison.OrdinalIgnoreCase))
+            let similar = longer ?? Nearest.Of(pattern, routes)
             select $"The rule '{rule.Id}' names the route '{pattern}', which no endpoint has; "
                 + (similar is null ? "write the pattern of an endpoint, or match 'path'" : $"write '{similar}'");
     }
@@ -86,7 +87,8 @@ internal sealed class RuleCoverage(IReadOnlyList<Endpoint> endpoints, ThrottleMi
             var missed = paths[false].Where(path => path.Values >= covered?.Values).Select(path => $"'{path.Pattern}'").Distinct().ToList();
             if (missed.Count > 0)
             {
-                return $"The rule '{rule.Id}' covers the endpoint '{covered!.Endpoint.DisplayName}' only in part: it matches '{covered.Pattern}', "
+                return $"The rule '{rule.Id}' covers the endpoint '{covered!.Endpoint.DisplayName}' only in part: "
+                    + $"it matches '{covered.Pattern}', "
                     + $"but not {string.Join(" or ", missed)}. Add these patterns to its path, or name the rule on the endpoint";
             }
         }
@@ -99,8 +101,10 @@ internal sealed class RuleCoverage(IReadOnlyList<Endpoint> endpoints, ThrottleMi
             .Select(pathBase => Spelling.OfValue(AttributeNames.Path, pathBase.Value + path.Example, options.Ignored))
             .Any(condition.IsMatch);
 
-    private CompiledCondition? Compile(Rule rule, string attribute) =>
-        Spelling.Of(rule, options.Ignored).Match.FirstOrDefault(one => one.Attribute == attribute && one.Kind == ConditionKind.Matches) is { } found
-            ? new(found, options.Ignored)
-            : null;
+    private CompiledCondition? Compile(Rule rule, string attribute)
+    {
+        var conditions = Spelling.Of(rule, options.Ignored).Match;
+        var found = conditions.FirstOrDefault(condition => condition.Attribute == attribute && condition.Kind == ConditionKind.Matches);
+        return found is null ? null : new(found, options.Ignored);
+    }
 }

@@ -36,7 +36,9 @@ internal sealed partial class EndpointForm
     /// <summary>The pattern as it is written, with the slash that controllers leave out.</summary>
     public string? Pattern { get; }
 
-    /// <summary>The pattern with the names of the endpoint's own area, controller and action, such as <c>/Account/Login/{id?}</c>.</summary>
+    /// <summary>
+    /// The pattern with the names of the endpoint's own area, controller and action, such as <c>/Account/Login/{id?}</c>.
+    /// </summary>
     public string? Route { get; }
 
     /// <summary>The optional parameter at the end of the route, if it is that of an action which does not bind it.</summary>
@@ -52,7 +54,9 @@ internal sealed partial class EndpointForm
     public static EndpointForm? Of(Endpoint? endpoint) =>
         endpoint is RouteEndpoint route ? Known.GetValue(route, static first => new(first)) : null;
 
-    /// <summary>Returns the value that a parameter must have for this endpoint, as the name of its action; null if it may have any.</summary>
+    /// <summary>
+    /// Returns the value that a parameter must have for this endpoint, as the name of its action; null if it may have any.
+    /// </summary>
     public string? FixedValueOf(string parameter) =>
         _pattern.RequiredValues.GetValueOrDefault(parameter) is string { Length: > 0 } value ? value : null;
 
@@ -124,7 +128,8 @@ internal sealed partial class EndpointForm
             hasTypedValue |= normalize is not null && text is not null;
 
             // A separator stands before an optional value.
-            texts.Add(part is RoutePatternSeparatorPart separator ? separator.Content : text is null ? null : normalize?.Invoke(text) ?? text);
+            var plain = text is null || normalize is null ? text : normalize(text);
+            texts.Add(part is RoutePatternSeparatorPart separator ? separator.Content : plain);
         }
 
         var count = texts[^1] is null ? texts.Count - 2 : texts.Count;

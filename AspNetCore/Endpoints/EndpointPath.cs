@@ -10,7 +10,9 @@ namespace Throttle.AspNetCore.Endpoints;
 /// <param name="Values">The number of its parameters that may have any value.</param>
 internal sealed record EndpointPath(RouteEndpoint Endpoint, string Pattern, string Example, int Values)
 {
-    /// <summary>Returns the paths of an endpoint, the longest first. A parameter that its action does not use makes no path of its own.</summary>
+    /// <summary>
+    /// Returns the paths of an endpoint, the longest first. A parameter that its action does not use makes no path of its own.
+    /// </summary>
     public static IEnumerable<EndpointPath> Of(RouteEndpoint endpoint)
     {
         var form = EndpointForm.Of(endpoint)!;
@@ -23,13 +25,15 @@ internal sealed record EndpointPath(RouteEndpoint Endpoint, string Pattern, stri
         }
     }
 
-    private static bool MayBeMissing(RoutePatternParameterPart parameter, EndpointForm form) => form.FixedValueOf(parameter.Name) is { } value
-        ? value.Equals(parameter.Default as string, StringComparison.OrdinalIgnoreCase)
-        : !parameter.IsCatchAll && (parameter.IsOptional || parameter.Default is not null);
+    private static bool MayBeMissing(RoutePatternParameterPart parameter, EndpointForm form) =>
+        form.FixedValueOf(parameter.Name) is { } value
+            ? value.Equals(parameter.Default as string, StringComparison.OrdinalIgnoreCase)
+            : !parameter.IsCatchAll && (parameter.IsOptional || parameter.Default is not null);
 
     private static EndpointPath Of(RouteEndpoint endpoint, EndpointForm form, List<RoutePatternPathSegment> segments)
     {
-        var free = segments.SelectMany(segment => segment.Parts).OfType<RoutePatternParameterPart>().Count(one => form.FixedValueOf(one.Name) is null);
+        var parameters = segments.SelectMany(segment => segment.Parts).OfType<RoutePatternParameterPart>();
+        var free = parameters.Count(parameter => form.FixedValueOf(parameter.Name) is null);
         return new(endpoint, Write(parameter => parameter.IsCatchAll ? "**" : $"{{{parameter.Name}}}"), Write(_ => "~"), free);
 
         string Write(Func<RoutePatternParameterPart, string> ofValue) =>

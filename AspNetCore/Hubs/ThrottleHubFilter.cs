@@ -11,7 +11,8 @@ using Throttle.Core;
 namespace Throttle.AspNetCore.Hubs;
 
 /// <summary>Asks the rules before each invocation of a hub method. A refusal fails that invocation, and leaves the connection open.</summary>
-internal sealed class ThrottleHubFilter(IThrottle throttle, IOptions<ThrottleMiddlewareOptions> options, DecisionLog log, TimeProvider? time = null)
+internal sealed class ThrottleHubFilter(
+    IThrottle throttle, IOptions<ThrottleMiddlewareOptions> options, DecisionLog log, TimeProvider? time = null)
     : IHubFilter
 {
     private readonly ConcurrentDictionary<(Type Hub, MethodInfo Method), (string Name, IThrottleMetadata? Limit)> _methods = new();
@@ -92,6 +93,7 @@ internal sealed class ThrottleHubFilter(IThrottle throttle, IOptions<ThrottleMid
 
         // The calls of a connection share its context, and may run side by side.
         var awaited = await AwaitedAttributes.FindAsync(http, options.Value).ConfigureAwait(false);
-        return RequestAttributes.Of(http, options.Value, [("hub", hub), ("hub-method", method), ("connection", caller.ConnectionId), .. awaited]);
+        (string, string)[] first = [("hub", hub), ("hub-method", method), ("connection", caller.ConnectionId), .. awaited];
+        return RequestAttributes.Of(http, options.Value, first);
     }
 }

@@ -2,7 +2,9 @@ using Microsoft.AspNetCore.Http;
 
 namespace Throttle.AspNetCore.Requests;
 
-/// <summary>The result of <see cref="ThrottleMiddlewareOptions.AttributesAsync"/> for a request, which may ask rules more than once.</summary>
+/// <summary>
+/// The result of <see cref="ThrottleMiddlewareOptions.AttributesAsync"/> for a request, which may ask rules more than once.
+/// </summary>
 internal sealed class AwaitedAttributes(Endpoint? endpoint, (string Name, string Value)[] all)
 {
     private readonly Endpoint? _endpoint = endpoint;
@@ -39,7 +41,8 @@ internal sealed class AwaitedAttributes(Endpoint? endpoint, (string Name, string
     public static async ValueTask<(string Name, string Value)[]> FindAsync(HttpContext context, ThrottleMiddlewareOptions options)
     {
         var found = new List<(string Name, string Value)>();
-        RequestAttributes.AddOwn(found, options, options.AttributesAsync is { } find ? await find(context).ConfigureAwait(false) : null);
+        var all = options.AttributesAsync is { } find ? await find(context).ConfigureAwait(false) : null;
+        RequestAttributes.AddOwn(found, options, all?.Select(one => (one.Name, one.Value!)));
         return [.. found];
     }
 }

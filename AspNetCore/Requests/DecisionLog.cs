@@ -4,8 +4,12 @@ using Throttle.Core.Rules;
 
 namespace Throttle.AspNetCore.Requests;
 
-/// <summary>Logs refusals, shadow refusals and answers by <c>on-error</c>. Clients decide how many there are, so the lines are bounded.</summary>
-/// <remarks>Each rule and outcome has its first line at once. Later ones are counted, and get one line at the end of each interval.</remarks>
+/// <summary>
+/// Logs refusals, shadow refusals and answers by <c>on-error</c>. Clients decide how many there are, so the lines are bounded.
+/// </summary>
+/// <remarks>
+/// Each rule and outcome has its first line at once. Later ones are counted, and get one line at the end of each interval.
+/// </remarks>
 internal sealed partial class DecisionLog(ILogger<DecisionLog> log, TimeProvider? time = null) : IDisposable
 {
     private const int MostTallies = 100;

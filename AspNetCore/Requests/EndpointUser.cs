@@ -24,7 +24,8 @@ internal static class EndpointUser
         context.Features.Get<IAuthenticationFeature>() is not null
         && context.GetEndpoint()?.Metadata is { } metadata && metadata.GetMetadata<IAllowAnonymous>() is null
         && await PolicyOfAsync(context, metadata).ConfigureAwait(false) is not null
-        && await WithUserAsync(context, static http => ValueTask.FromResult(http.User.Identity?.IsAuthenticated != true)).ConfigureAwait(false);
+        && await WithUserAsync(context, static http => ValueTask.FromResult(http.User.Identity?.IsAuthenticated != true))
+            .ConfigureAwait(false);
 
     private static async ValueTask<AuthorizationPolicy?> PolicyOfAsync(HttpContext context, EndpointMetadataCollection metadata) =>
         context.RequestServices.GetService<IAuthorizationPolicyProvider>() is { } policies
@@ -32,7 +33,8 @@ internal static class EndpointUser
                 policies, metadata.GetOrderedMetadata<IAuthorizeData>(), metadata.GetOrderedMetadata<AuthorizationPolicy>()).ConfigureAwait(false)
             : null;
 
-    private static async ValueTask<T> AuthenticateAsync<T>(HttpContext context, EndpointMetadataCollection metadata, Func<HttpContext, ValueTask<T>> read)
+    private static async ValueTask<T> AuthenticateAsync<T>(
+        HttpContext context, EndpointMetadataCollection metadata, Func<HttpContext, ValueTask<T>> read)
     {
         var anonymous = context.User;
         try

@@ -3,7 +3,9 @@ using Throttle.Core.Rules;
 
 namespace Throttle.AspNetCore.Requests;
 
-/// <summary>The headers that access logs have. A replay knows them without a setting, so a live request has them if a rule reads them.</summary>
+/// <summary>
+/// The headers that access logs have. A replay knows them without a setting, so a live request has them if a rule reads them.
+/// </summary>
 internal static class LoggedHeaders
 {
     public const string UserAgent = "user-agent";

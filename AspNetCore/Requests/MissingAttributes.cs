@@ -13,13 +13,17 @@ internal sealed class MissingAttributes
     // Code may add an attribute to some requests only.
     private const int RequestsAsProof = 100;
     private const int MostRules = 1_000;
+    private const int MostForOneRequest = 8;
 
-    private static readonly string[] HeadersOfOneWord = ["authorization", "cookie", "origin", "apikey"];
+    private static readonly string[] OtherHeaders = ["authorization", "cookie", "origin", "apikey", "api-key", "user-agent", "referer"];
 
     private readonly AttributeSource _source;
     private readonly Dictionary<string, Suspect> _named;
     private readonly Suspect[] _matched;
     private readonly Lazy<bool> _isOnlyUse;
+
+    // Requests share the work on many rules. A lost update only repeats some of it.
+    private int _next;
 
     public MissingAttributes(RuleSet rules, AttributeSource source)
     {
@@ -27,8 +31,10 @@ internal sealed class MissingAttributes
         _source = source;
         var limits = rules.Rules.Where(rule => rule is { Mode: not RuleMode.Off, Limit: not QueueSpec }).Take(MostRules).ToList();
         var matching = limits.FindAll(rule => !rules.AsMatched(rule).OnlyByName);
-        _matched = [.. matching.Where(rule => !RuleNames.IsForEnvoy(rule)).Select(rule => SuspectOf(rule, isNamed: false)).OfType<Suspect>()];
-        _named = limits.Select(rule => SuspectOf(rule, isNamed: true)).OfType<Suspect>().ToDictionary(one => one.Rule, StringComparer.Ordinal);
+        var ofRequests = matching.Where(rule => !RuleNames.IsForEnvoy(rule));
+        _matched = [.. ofRequests.Select(rule => SuspectOf(rule, isNamed: false)).OfType<Suspect>()];
+        var named = limits.Select(rule => SuspectOf(rule, isNamed: true)).OfType<Suspect>();
+        _named = named.ToDictionary(suspect => suspect.Rule, StringComparer.Ordinal);
         _isOnlyUse = new(() => _matched.Length == matching.Count || !source.HasOtherCallers());
     }
 
@@ -49,14 +55,21 @@ internal sealed class MissingAttributes
                 continue;
             }
 
-            foreach (var suspect in _matched)
+            var first = _next;
+            for (var i = 0; i < Math.Min(_matched.Length, MostForOneRequest); i++)
             {
-                Check(suspect, request, headers, warn);
+                Check(_matched[(first + i) % _matched.Length], request, headers, warn);
+            }
+
+            if (_matched.Length > MostForOneRequest)
+            {
+                _next = (first + MostForOneRequest) % _matched.Length;
             }
         }
     }
 
-    private static bool IsHeader(string name) => name.StartsWith("x-", StringComparison.OrdinalIgnoreCase) || HeadersOfOneWord.Contains(name);
+    private static bool IsHeader(string name) =>
+        name.StartsWith("x-", StringComparison.OrdinalIgnoreCase) || OtherHeaders.Contains(name);
 
     private static bool IsMisspelled(string name, string? similar) =>
         similar is not null && string.Equals(LettersOf(name), LettersOf(similar), StringComparison.OrdinalIgnoreCase);
@@ -67,7 +80,8 @@ internal sealed class MissingAttributes
     {
         var asked = isNamed ? rule with { Match = [] } : rule;
         var parameters = RuleView.ParametersOf(rule.Match);
-        string[] missing = [.. RuleNames.RequiredBy(asked).Except(parameters, StringComparer.Ordinal).Where(name => !_source.Names.Contains(name))];
+        var required = RuleNames.RequiredBy(asked).Except(parameters, StringComparer.Ordinal);
+        string[] missing = [.. required.Where(name => !_source.Names.Contains(name))];
 
         // The warnings about the rule itself name a mistake in its spelling.
         if (missing.Length == 0 || RuleNames.Warnings(rule).Any())
@@ -109,12 +123,14 @@ internal sealed class MissingAttributes
     }
 
     private bool IsLikely(Suspect suspect, string name) =>
-        suspect.IsNamed || suspect.HasConditions || IsHeader(name) || name is LoggedHeaders.UserAgent or LoggedHeaders.Referer || _isOnlyUse.Value;
+        suspect.IsNamed || suspect.HasConditions || IsHeader(name) || _isOnlyUse.Value;
 
     /// <summary>A rule that needs attributes which the settings do not provide.</summary>
     private sealed class Suspect(string rule, bool isNamed, string[] missing, Condition[] conditions)
     {
-        private readonly CompiledCondition[] _conditions = Array.ConvertAll(conditions, one => new CompiledCondition(one, IgnoredSpelling.PathCase));
+        private readonly CompiledCondition[] _conditions =
+            Array.ConvertAll(conditions, condition => new CompiledCondition(condition, IgnoredSpelling.PathCase));
+
         private volatile string[] _missing = missing;
         private int _requests;
         private int _isCleared;

@@ -12,8 +12,13 @@ internal static class PageRules
     /// <summary>Leaves out the named rules that are for another handler of a page. Without any, the matching rules apply.</summary>
     public static string?[] ForMethod(HttpContext context, string?[] named, RulesInForce rules)
     {
-        var isLook = named is not ([] or [null]) && (HttpMethods.IsGet(context.Request.Method) || HttpMethods.IsHead(context.Request.Method));
-        if (!isLook || context.GetEndpoint()?.Metadata.GetMetadata<CompiledPageActionDescriptor>() is not { } page || rules.Current is not { } set)
+        if (named is [] or [null] || !IsLook(context.Request.Method))
+        {
+            return named;
+        }
+
+        var page = context.GetEndpoint()?.Metadata.GetMetadata<CompiledPageActionDescriptor>();
+        if (page is null || rules.Current is not { } set)
         {
             return named;
         }
@@ -22,11 +27,14 @@ internal static class PageRules
         return kept.Length == 0 ? [null] : kept;
     }
 
+    private static bool IsLook(string method) => HttpMethods.IsGet(method) || HttpMethods.IsHead(method);
+
     private static bool IsForOtherHandler(Rule rule, CompiledPageActionDescriptor page)
     {
-        var methods = rule.Match.FirstOrDefault(condition => condition is { Attribute: AttributeNames.Method, Kind: ConditionKind.Matches })?.Patterns;
+        var ofMethod = rule.Match.FirstOrDefault(one => one is { Attribute: AttributeNames.Method, Kind: ConditionKind.Matches });
+        var methods = ofMethod?.Patterns;
         return methods is not null
-            && !methods.Any(method => HttpMethods.IsGet(method) || HttpMethods.IsHead(method) || method.Contains('*', StringComparison.Ordinal))
+            && !methods.Any(method => IsLook(method) || method.Contains('*', StringComparison.Ordinal))
             && page.HandlerMethods.Any(handler => methods.Contains(handler.HttpMethod, StringComparer.OrdinalIgnoreCase));
     }
 }

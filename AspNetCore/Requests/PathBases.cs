@@ -13,6 +13,8 @@ namespace Throttle.AspNetCore.Requests;
 /// <remarks>ASP.NET Core keeps no list of them. So this follows the finished pipeline from one middleware to the next.</remarks>
 internal sealed class PathBases(IOptions<ThrottleMiddlewareOptions> options) : IStartupFilter
 {
+    private const BindingFlags OwnFields = BindingFlags.DeclaredOnly | BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
+
     public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => app =>
     {
         app.Use(pipeline =>
@@ -39,7 +41,7 @@ internal sealed class PathBases(IOptions<ThrottleMiddlewareOptions> options) : I
     [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "Without the fields, only a request's own base is known.")]
     private static FieldInfo[] FieldsOf(Type? type) => type is null
         ? []
-        : [.. type.GetFields(BindingFlags.DeclaredOnly | BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic), .. FieldsOf(type.BaseType)];
+        : [.. type.GetFields(OwnFields), .. FieldsOf(type.BaseType)];
 
     /// <summary><c>UseMiddleware</c> keeps some middleware as an object in a closure.</summary>
     private static bool MayLeadOn(FieldInfo field) => field.FieldType == typeof(RequestDelegate)

@@ -25,7 +25,8 @@ internal sealed partial class PathReadings
     {
         // Rules drop the parameters of a normal path themselves. That is too late if they hide a dot segment or an encoded slash.
         var written = WithoutQuery(target);
-        if (written.Contains(';', StringComparison.Ordinal) && (written.Contains('%', StringComparison.Ordinal) || written.Contains("..", StringComparison.Ordinal)))
+        var hasParameters = written.Contains(';', StringComparison.Ordinal);
+        if (hasParameters && (written.Contains('%', StringComparison.Ordinal) || written.Contains("..", StringComparison.Ordinal)))
         {
             _withoutParameters = new(WithoutParameters(written), encodedSlash);
         }

@@ -55,7 +55,11 @@ internal static class RequestAliases
 
     /// <summary>The first alias is the path for keys. It has the client's case, which the parameters of a pattern keep.</summary>
     private static void AddPaths(
-        ref List<(string Name, string Value)>? aliases, HttpRequest request, string path, EndpointForm? form, ThrottleMiddlewareOptions options)
+        ref List<(string Name, string Value)>? aliases,
+        HttpRequest request,
+        string path,
+        EndpointForm? form,
+        ThrottleMiddlewareOptions options)
     {
         var plain = form is null || options.ExactSpellings ? request.Path : form.PlainPathOf(request);
         var hasBases = !options.ExactSpellings && (request.PathBase.HasValue || options.PathBases.Length > 0);
@@ -86,7 +90,8 @@ internal static class RequestAliases
         {
             // The path still has its base if UsePathBase comes later.
             var isTaken = request.PathBase.Value?.EndsWith(pathBase.Value!, StringComparison.OrdinalIgnoreCase) == true;
-            var other = !isTaken && path.StartsWithSegments(pathBase, StringComparison.OrdinalIgnoreCase, out var rest) ? rest : pathBase.Add(path);
+            var hasBase = path.StartsWithSegments(pathBase, StringComparison.OrdinalIgnoreCase, out var rest);
+            var other = hasBase && !isTaken ? rest : pathBase.Add(path);
             aliases.Add((AttributeNames.Path, NormalForm.PathOf(other)));
         }
     }

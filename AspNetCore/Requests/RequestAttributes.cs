@@ -43,7 +43,7 @@ public static class RequestAttributes
         var all = new List<(string Name, string Value)>(6 + options.Headers.Count + first.Length);
         all.AddRange(first);
         all.AddRange(options.AttributesAsync is null ? [] : AwaitedAttributes.Of(context) ?? []);
-        AddOwn(all, options, hasOwn ? options.Attributes?.Invoke(context)! : null);
+        AddOwn(all, options, hasOwn ? options.Attributes?.Invoke(context) : null);
         var ownCount = all.Count;
         var request = context.Request;
         var form = EndpointForm.Of(context.GetEndpoint());
@@ -102,7 +102,7 @@ public static class RequestAttributes
 
     /// <summary>Adds those of the application's own attributes that have a value.</summary>
     internal static void AddOwn(
-        List<(string Name, string Value)> all, ThrottleMiddlewareOptions options, IEnumerable<(string Name, string? Value)>? own)
+        List<(string Name, string Value)> all, ThrottleMiddlewareOptions options, IEnumerable<(string Name, string Value)>? own)
     {
         const int MostNames = 100;
         foreach (var (name, value) in own ?? [])

@@ -20,7 +20,8 @@ internal sealed partial class RequestCheck
     private volatile MissingAttributes? _missing;
     private volatile bool _knowsProxy;
 
-    public RequestCheck(IServiceProvider services, IOptions<ThrottleMiddlewareOptions> options, RulesInForce rules, ILogger<RequestCheck> log)
+    public RequestCheck(
+        IServiceProvider services, IOptions<ThrottleMiddlewareOptions> options, RulesInForce rules, ILogger<RequestCheck> log)
     {
         _services = services;
         _options = options.Value;
@@ -74,7 +75,8 @@ internal sealed partial class RequestCheck
     {
         // UseForwardedHeaders leaves X-Original-For, and the entries that it does not trust.
         var headers = context.Request.Headers;
-        var isForwarded = (headers.ContainsKey("X-Forwarded-For") || headers.ContainsKey("Forwarded")) && !headers.ContainsKey("X-Original-For");
+        var namesClient = headers.ContainsKey("X-Forwarded-For") || headers.ContainsKey("Forwarded");
+        var isForwarded = namesClient && !headers.ContainsKey("X-Original-For");
         var caller = isForwarded ? context.Connection.RemoteIpAddress : null;
         if (!isForwarded || _options.Proxies.IsTrusted(caller))
         {

@@ -10,12 +10,12 @@ namespace Throttle.AspNetCore.Requests;
 /// <summary>Finds the rules by which the application's throttle decides.</summary>
 internal sealed class RulesInForce(IServiceProvider application)
 {
-    private readonly Lock _gate = new();
-    private volatile RuleSet? _announced;
+    private RuleSet? _announced;
+    private bool _isSubscribed;
     private volatile bool _isFollowing;
 
     /// <summary>The present rules; null if they are not known. It is fast enough for each request.</summary>
-    public RuleSet? Current => _isFollowing ? _announced : Follow();
+    public RuleSet? Current => _isFollowing ? Volatile.Read(ref _announced) : Follow();
 
     /// <summary>
     /// Returns their source; null if this process does not have it. Beside a remote throttle, the rules of <c>AddThrottle</c> are not in force.
@@ -54,25 +54,15 @@ internal sealed class RulesInForce(IServiceProvider application)
     /// <summary>Asking a cluster's rules before they have come would cost each request an exception.</summary>
     private RuleSet? Follow()
     {
-        var rules = SourceOf(application);
-        lock (_gate)
+        if (!Interlocked.Exchange(ref _isSubscribed, true))
         {
-            if (!_isFollowing)
-            {
-                rules?.Changed += Take;
-                Take(Of(application));
-                _isFollowing = true;
-            }
+            SourceOf(application)?.Changed += set => Volatile.Write(ref _announced, set);
+
+            // An announcement since then is at least as new.
+            Interlocked.CompareExchange(ref _announced, Of(application), null);
+            _isFollowing = true;
         }
 
-        return _announced;
-    }
-
-    private void Take(RuleSet? set)
-    {
-        lock (_gate)
-        {
-            _announced = set ?? _announced;
-        }
+        return Of(application);
     }
 }

@@ -38,7 +38,9 @@ public sealed class ThrottleMiddlewareOptions
     /// Adds attributes that must be awaited, such as a field of the body or a plan from a database. They replace others of the same name,
     /// and one whose value is null is left out. Null for none.
     /// </summary>
-    /// <remarks>It runs before the limit, for refused requests, too. To read the body, call <c>EnableBuffering</c>, and rewind it.</remarks>
+    /// <remarks>
+    /// It runs before the limit, for refused requests, too. To read the body, call <c>EnableBuffering</c>, and rewind it.
+    /// </remarks>
     public Func<HttpContext, ValueTask<IEnumerable<(string Name, string? Value)>>>? AttributesAsync { get; set; }
 
     /// <summary>

@@ -50,8 +50,8 @@ public sealed class TrustedProxies
     public static TrustedProxies Loopback { get; } = Parse(["127.0.0.0/8", "::1"]);
 
     /// <summary>Loopback, private and link-local addresses, and those of carrier-grade NAT.</summary>
-    internal static TrustedProxies Private { get; } =
-        Parse("127.0.0.0/8", "10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "169.254.0.0/16", "100.64.0.0/10", "::1", "fc00::/7", "fe80::/10");
+    internal static TrustedProxies Private { get; } = Parse(
+        "127.0.0.0/8", "10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "169.254.0.0/16", "100.64.0.0/10", "::1", "fc00::/7", "fe80::/10");
 
     /// <summary>Reads addresses and networks, such as <c>10.0.0.0/8</c>, <c>192.168.1.7</c>, <c>fd00::/8</c>; or the single word <c>none</c>.</summary>
     /// <exception cref="FormatException">A text cannot be read; the message names it and the allowed forms.</exception>

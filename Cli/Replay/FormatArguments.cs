@@ -10,6 +10,7 @@ internal sealed class FormatArguments
 {
     private const string Ignore = "ignore";
     private const string Exact = "exact";
+    private const string UnlessSet = "Unless this is set, the limits of both readings apply.";
     private static readonly string[] Spellings = ["keep", Ignore];
 
     private readonly Option<string> _format = new("--format", "-f")
@@ -41,9 +42,17 @@ internal sealed class FormatArguments
     };
 
     private readonly Option<string> _encodedSlash = Choice("--encoded-slash", ["refuse", "keep", "split"], "How the application reads %2F in a path: not at all, as a part of its segment, or as a slash.");
-    private readonly Option<string> _pathCase = Choice("--path-case", Spellings, "Whether /LOGIN and /login are different paths (keep) or the same (ignore). Unless this is set, the limits of both readings apply.");
-    private readonly Option<string> _lastSlash = Choice("--last-slash", Spellings, "Whether /login/ and /login are different paths (keep) or the same (ignore). Unless this is set, the limits of both readings apply.");
-    private readonly Option<string> _spellings = Choice("--spellings", ["all", Exact], "Whether a rule also counts another case, a last slash, ;parameters, and HEAD for GET (all), or not (exact).");
+
+    private readonly Option<string> _pathCase = Choice(
+        "--path-case", Spellings, $"Whether /LOGIN and /login are different paths (keep) or the same (ignore). {UnlessSet}");
+
+    private readonly Option<string> _lastSlash = Choice(
+        "--last-slash", Spellings, $"Whether /login/ and /login are different paths (keep) or the same (ignore). {UnlessSet}");
+
+    private readonly Option<string> _spellings = Choice(
+        "--spellings",
+        ["all", Exact],
+        "Whether a rule also counts another case, a last slash, ;parameters, and HEAD for GET (all), or not (exact).");
 
     /// <summary>Adds them.</summary>
     public void AddTo(Command command)

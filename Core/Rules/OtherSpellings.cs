@@ -1,7 +1,11 @@
 namespace Throttle.Core.Rules;
 
-/// <summary>Spelling differences that an application may or may not ignore. Unlike <see cref="IgnoredSpelling"/>, they change no value.</summary>
-/// <remarks>A rule applies if it would apply with any combination of them. So an exemption must hold with each. gRPC sends the numbers.</remarks>
+/// <summary>
+/// Spelling differences that an application may or may not ignore. Unlike <see cref="IgnoredSpelling"/>, they change no value.
+/// </summary>
+/// <remarks>
+/// A rule applies if it would apply with any combination of them. So an exemption must hold with each. gRPC sends the numbers.
+/// </remarks>
 [Flags]
 internal enum OtherSpellings : byte
 {

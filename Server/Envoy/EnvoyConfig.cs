@@ -111,8 +111,13 @@ public sealed class EnvoyConfig
     /// <summary>Returns the other spellings of a descriptor's normal entries that may have a limit; null if there are none.</summary>
     internal List<EnvoyEntry[]>? SpellingsOf(string domain, EnvoyDescriptor descriptor, OtherSpellings spellings)
     {
-        var hasSpellings = spellings != OtherSpellings.None && descriptor.Limit is null && Array.Exists(descriptor.Entries, EnvoySpellings.Has);
-        return hasSpellings && _domains.TryGetValue(domain, out var nodes) ? EnvoySpellings.Of(nodes, descriptor.Normalize(), spellings) : null;
+        var hasSpellings = spellings != OtherSpellings.None && Array.Exists(descriptor.Entries, EnvoySpellings.Has);
+        if (!hasSpellings || descriptor.Limit is not null || !_domains.TryGetValue(domain, out var nodes))
+        {
+            return null;
+        }
+
+        return EnvoySpellings.Of(nodes, descriptor.Normalize(), spellings);
     }
 
     private static void Dump(StringBuilder text, EnvoyNodes nodes)

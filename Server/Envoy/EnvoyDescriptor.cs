@@ -47,7 +47,8 @@ internal sealed record EnvoyDescriptor(EnvoyEntry[] Entries, EnvoyLimit? Limit =
 
     /// <summary>Returns the entries in their normal form.</summary>
     public EnvoyEntry[] Normalize() =>
-        Respelled?.ToArray() ?? Array.ConvertAll(Entries, entry => entry with { Value = RequestReader.ValueOf(entry.Key, entry.Value, Reading) });
+        Respelled?.ToArray()
+        ?? Array.ConvertAll(Entries, entry => entry with { Value = RequestReader.ValueOf(entry.Key, entry.Value, Reading) });
 
     /// <summary>Returns the entries in their normal form, but with their queries and ports.</summary>
     public EnvoyEntry[] NormalizeWhole() =>

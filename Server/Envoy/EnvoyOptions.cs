@@ -7,6 +7,8 @@ namespace Throttle.Server.Envoy;
 /// <summary>Options for the protocol of Envoy's ratelimit service.</summary>
 public sealed class EnvoyOptions : IValidatableObject
 {
+    private const string UnlessSet = "Unless this is set, the limits of both readings apply.";
+
     private bool? _ignorePathCase;
     private bool? _ignoreLastSlash;
 
@@ -53,11 +55,11 @@ public sealed class EnvoyOptions : IValidatableObject
     public bool CountRefused { get; set; }
 
     /// <summary>Whether rules ignore the case of the entry <c>path</c>.</summary>
-    [Option("--envoy-ignore-path-case", "true|false", "Whether the application ignores the case of a path. Unless this is set, the limits of both readings apply.")]
+    [Option("--envoy-ignore-path-case", "true|false", "Whether the application ignores the case of a path. " + UnlessSet)]
     public bool IgnorePathCase { get => _ignorePathCase == true; set => _ignorePathCase = value; }
 
     /// <summary>Whether rules ignore a slash at the end of the entry <c>path</c>.</summary>
-    [Option("--envoy-ignore-last-slash", "true|false", "Whether the application ignores a slash at the end of a path. Unless this is set, the limits of both readings apply.")]
+    [Option("--envoy-ignore-last-slash", "true|false", "Whether the application ignores a slash at the end of a path. " + UnlessSet)]
     public bool IgnoreLastSlash { get => _ignoreLastSlash == true; set => _ignoreLastSlash = value; }
 
     /// <summary>Whether limits count only the spelling that they name, apart from the differences that are ignored.</summary>

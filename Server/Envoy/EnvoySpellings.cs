@@ -79,7 +79,8 @@ internal sealed class EnvoySpellings
             return isReadAsGet && spellings.HasFlag(OtherSpellings.Aliases) ? [HttpMethods.Get] : [];
         }
 
-        var isNoticed = Spelling.IsPath(entry.Key) && (spellings & (_ofValues | TestedSpellings.OfText(entry.Value))) != OtherSpellings.None;
+        var noticed = Spelling.IsPath(entry.Key) ? _ofValues | TestedSpellings.OfText(entry.Value) : OtherSpellings.None;
+        var isNoticed = (spellings & noticed) != OtherSpellings.None;
         return isNoticed ? PathsOf(entry, spellings) : [];
     }
 

@@ -13,7 +13,12 @@ namespace Throttle.Server.ForwardAuth;
 /// the proxy can copy its headers. No proxy reports the end of the request, so a concurrency rule holds its permit until the lease expires.
 /// </summary>
 internal sealed class ForwardAuthEndpoint(
-    IThrottle throttle, IRules rules, ThrottleApiOptions options, TrustedProxies proxies, UntrustedProxyLog untrusted, MissingAttributeLog missing)
+    IThrottle throttle,
+    IRules rules,
+    ThrottleApiOptions options,
+    TrustedProxies proxies,
+    UntrustedProxyLog untrusted,
+    MissingAttributeLog missing)
 {
     /// <summary>The endpoint's path.</summary>
     public const string Path = "/v1/forward-auth";

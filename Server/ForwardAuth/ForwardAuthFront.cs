@@ -17,9 +17,12 @@ internal sealed class ForwardAuthFront : IFront
         new("rule", "The only rule to ask, whatever its conditions. Without it, all matching rules decide."),
         new("encoded-slash", "The application's reading of %2F in a path: keep (part of a segment), or split (a slash). "
             + "By default, the limits of both readings apply. With refuse, every ambiguous path gets 400."),
-        new("path-case", "Whether the application treats /LOGIN like /login: ignore, or keep (no). By default, the limits of both readings apply."),
-        new("last-slash", "Whether the application treats /login/ like /login: ignore, or keep (no). By default, the limits of both readings apply."),
-        new("spellings", "With all, the default, a rule also counts another case, a last slash, ;parameters, and HEAD for GET. With exact, it does not."),
+        new("path-case", "Whether the application treats /LOGIN like /login: ignore, or keep (no). "
+            + "By default, the limits of both readings apply."),
+        new("last-slash", "Whether the application treats /login/ like /login: ignore, or keep (no). "
+            + "By default, the limits of both readings apply."),
+        new("spellings", "With all, the default, a rule also counts another case, a last slash, ;parameters, and HEAD for GET. "
+            + "With exact, it does not."),
         new("proxy-fields", "The headers in which the proxy describes the client: x-forwarded, forwarded, or any, the default, which uses Forwarded if there is no X-Forwarded-For, -Host and -Proto."),
         new("legacy-fields", "Adds X-RateLimit-Limit, -Remaining and -Reset to the answer. The value is the form of -Reset: seconds, or unix-time."),
         new("refuse", "The status of a refusal: 429, the default, 403, or 401 for nginx. "

@@ -8,7 +8,8 @@ namespace Throttle.Server.ForwardAuth;
 /// <summary>The options in the query of the URL that a proxy calls.</summary>
 internal sealed class ForwardAuthQuery
 {
-    private const string Known = "rule, refuse, cors, encoded-slash, path-case, last-slash, spellings, proxy-fields, legacy-fields, header, attribute";
+    private const string Known =
+        "rule, refuse, cors, encoded-slash, path-case, last-slash, spellings, proxy-fields, legacy-fields, header, attribute";
 
     private OtherSpellings _stated;
     private bool _isExact;

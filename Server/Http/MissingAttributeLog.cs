@@ -35,7 +35,8 @@ internal sealed partial class MissingAttributeLog
     /// <param name="headers">The headers of its client; null if they are unknown.</param>
     /// <param name="name">Tells the sources apart, such as the query of a proxy's URL.</param>
     /// <param name="describe">Returns the source, when it is first seen with these rules.</param>
-    public void Check(RuleSet rules, in ThrottleRequest request, IHeaderDictionary? headers, string name, Func<RuleSet, AttributeSource> describe)
+    public void Check(
+        RuleSet rules, in ThrottleRequest request, IHeaderDictionary? headers, string name, Func<RuleSet, AttributeSource> describe)
     {
         var isKnown = _sources.TryGetValue(name, out var missing);
         if (missing?.Rules != rules)

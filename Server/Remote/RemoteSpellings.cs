@@ -12,7 +12,9 @@ internal static class RemoteSpellings
     // An alias can be longer than its attribute, as a path with its base is.
     private const int MaxAliasLength = 2 * AttributeNames.MaxValueLength;
 
-    /// <summary>The attributes of callers that ignore a spelling. That is the middleware, which does not know the rules of a server.</summary>
+    /// <summary>
+    /// The attributes of callers that ignore a spelling. That is the middleware, which does not know the rules of a server.
+    /// </summary>
     public static AttributeSource Middleware { get; } = new(
         new HashSet<string>(StringComparer.Ordinal)
         {
@@ -63,5 +65,6 @@ internal static class RemoteSpellings
         return [.. request.Aliases.Select(alias => (alias.Name, alias.Value))];
     }
 
-    private static ApiProblemException Invalid(string field, string value, string allowed) => new(ApiProblem.InvalidField(field, value, allowed));
+    private static ApiProblemException Invalid(string field, string value, string allowed) =>
+        new(ApiProblem.InvalidField(field, value, allowed));
 }

@@ -173,7 +173,8 @@ internal sealed class MatchKind : FieldKind<ValueList<Condition>>
         var others = count > RuleLimits.MaxPatterns ? patterns!.Count(pattern => !IsNetwork(pattern)) : count;
         if (count is 0 or > RuleLimits.MaxNetworks || others > RuleLimits.MaxPatterns)
         {
-            add(path, $"there are {count} patterns; use 1 to {(count > 0 && others == 0 ? RuleLimits.MaxNetworks : RuleLimits.MaxPatterns)}");
+            var most = count > 0 && others == 0 ? RuleLimits.MaxNetworks : RuleLimits.MaxPatterns;
+            add(path, $"there are {count} patterns; use 1 to {most}");
             return;
         }
 

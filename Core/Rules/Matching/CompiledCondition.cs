@@ -20,7 +20,8 @@ internal readonly struct CompiledCondition
         var isAddress = AddressText.IsAddressAttribute(source.Attribute);
         var isPath = Spelling.IsPath(source.Attribute);
         var hasSegments = !Spelling.IsUserAgent(source.Attribute);
-        Patterns = [.. source.Patterns.Distinct(StringComparer.Ordinal).Select(text => Pattern.Parse(text, isAddress, isPath, hasSegments))];
+        var texts = source.Patterns.Distinct(StringComparer.Ordinal);
+        Patterns = [.. texts.Select(text => Pattern.Parse(text, isAddress, isPath, hasSegments))];
         _index = Patterns.Length > FewPatterns ? IndexOf(Patterns) : null;
     }
 
@@ -51,7 +52,8 @@ internal readonly struct CompiledCondition
     }
 
     /// <summary>Whether the value of a request matches, or one of its aliases that count.</summary>
-    public bool IsMatch(string value, in Attributes attributes) => IsMatch(value) || (attributes.MatchesAliases && IsAliasMatch(attributes));
+    public bool IsMatch(string value, in Attributes attributes) =>
+        IsMatch(value) || (attributes.MatchesAliases && IsAliasMatch(attributes));
 
     /// <summary>Whether a request is excluded by a condition of the kind not or absent.</summary>
     public bool Excludes(in Attributes attributes) =>

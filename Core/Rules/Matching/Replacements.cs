@@ -19,7 +19,9 @@ internal sealed class Replacements
 
     /// <summary>Returns the replacements among valid rules; null if no rule names another.</summary>
     public static Replacements? Of(ImmutableArray<Rule> rules, RuleView?[]? views, Func<string, int> indexOf) =>
-        rules.Any(rule => rule.InsteadOf.Count > 0) ? new(rules, views, [.. rules.Select(rule => rule.InsteadOf.Select(indexOf).ToArray())]) : null;
+        rules.Any(rule => rule.InsteadOf.Count > 0)
+            ? new(rules, views, [.. rules.Select(rule => rule.InsteadOf.Select(indexOf).ToArray())])
+            : null;
 
     /// <summary>Moves the rules that apply to the front.</summary>
     /// <param name="matches">The matching rules, in order and without duplicates.</param>

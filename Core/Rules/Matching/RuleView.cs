@@ -24,7 +24,9 @@ internal sealed class RuleView
 
     /// <summary>Returns the view of each rule, which is null for most; null if all are.</summary>
     /// <param name="rules">Valid rules.</param>
-    /// <param name="chainOf">Returns the index of a rule, and those of the rules that may pay for it. These see what the first one sees.</param>
+    /// <param name="chainOf">
+    /// Returns the index of a rule, and those of the rules that may pay for it. These see what the first one sees.
+    /// </param>
     public static RuleView?[]? OfAll(ImmutableArray<Rule> rules, Func<int, IEnumerable<int>> chainOf)
     {
         var inherited = rules.Index()
@@ -44,7 +46,9 @@ internal sealed class RuleView
         from name in new PathTemplate(pattern).Parameters
         select name;
 
-    /// <summary>Returns the attributes of a request as the rule counts them. Its own attributes come before parameters of their names.</summary>
+    /// <summary>
+    /// Returns the attributes of a request as the rule counts them. Its own attributes come before parameters of their names.
+    /// </summary>
     public Attributes Of(in Attributes request)
     {
         if (Parameters.Length == 0 && request.Spellings == OtherSpellings.None)

@@ -16,7 +16,8 @@ internal sealed class TestedSpellings
         var conditions = rules.SelectMany(rule => rule.Match).Where(condition => condition.Patterns.Count > 0).ToList();
         _attributes = conditions.Select(condition => condition.Attribute).ToFrozenSet(StringComparer.Ordinal);
         _paths = [.. _attributes.Where(Spelling.IsPath)];
-        foreach (var pattern in conditions.Where(condition => Spelling.IsPath(condition.Attribute)).SelectMany(condition => condition.Patterns))
+        var ofPaths = conditions.Where(condition => Spelling.IsPath(condition.Attribute));
+        foreach (var pattern in ofPaths.SelectMany(condition => condition.Patterns))
         {
             _ofPatterns |= OfText(pattern.TrimEnd('*'));
         }

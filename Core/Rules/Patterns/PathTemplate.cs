@@ -107,7 +107,8 @@ internal sealed class PathTemplate
                 hasFolders |= hasCharacter && path[i] == '/' && rest[i + 1];
                 own[i] = Kind switch
                 {
-                    GlobPartKind.Literal => i + Text.Length <= path.Length && rest[i + Text.Length] && path.AsSpan(i).StartsWith(Text, comparison),
+                    GlobPartKind.Literal =>
+                        i + Text.Length <= path.Length && rest[i + Text.Length] && path.AsSpan(i).StartsWith(Text, comparison),
                     GlobPartKind.AnyCharacter => isInSegment && (rest[i + 1] || own[i + 1]),
                     GlobPartKind.AnySegment => rest[i] || (isInSegment && own[i + 1]),
                     GlobPartKind.AnyText => rest[i] || (hasCharacter && own[i + 1]),

@@ -23,7 +23,8 @@ public sealed class RefusalFormTests
             app => app.MapGet("/minimal", () => "in"),
             addServices: services => services
                 .ConfigureHttpJsonOptions(json => json.SerializerOptions.PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower)
-                .AddProblemDetails(options => options.CustomizeProblemDetails = problem => problem.ProblemDetails.Extensions["node"] = "a"));
+                .AddProblemDetails(
+                    options => options.CustomizeProblemDetails = problem => problem.ProblemDetails.Extensions["node"] = "a"));
 
         using var answer = await RefusalAsync(app, path, accept);
 
@@ -32,7 +33,8 @@ public sealed class RefusalFormTests
         var problem = body.RootElement;
         Assert.Equal(isCustomized, problem.TryGetProperty("node", out _));
         Assert.Equal((429, "quota-exceeded"), (problem.GetProperty("status").GetInt32(), problem.GetProperty("code").GetString()));
-        Assert.Equal((3600, "twice"), (problem.GetProperty("retryAfter").GetDecimal(), problem.GetProperty("violated-policies")[0].GetString()));
+        Assert.Equal(
+            (3600, "twice"), (problem.GetProperty("retryAfter").GetDecimal(), problem.GetProperty("violated-policies")[0].GetString()));
         Assert.EndsWith("#quota-exceeded", problem.GetProperty("type").GetString(), StringComparison.Ordinal);
     }
 

@@ -61,7 +61,8 @@ public sealed class SameHandlerTests
     [InlineData("/unused/{number}", "/Account/Login", "/Account/Login/1", "/Account/Login/2", "/Home/Privacy")]
     public async Task TypedValue_InAnySpelling_IsOneKey(string route, string plain, string second, string third, string other)
     {
-        Delegate handler = route.Contains("{number}", StringComparison.Ordinal) ? ([FromRoute(Name = "number")] int n) => $"{n}" : () => "in";
+        Delegate handler =
+            route.Contains("{number}", StringComparison.Ordinal) ? ([FromRoute(Name = "number")] int n) => $"{n}" : () => "in";
         await using var app = await StartAsync(Twice("path", "/**", "path"), app => app.MapGet(route, handler));
 
         Assert.Equal($"{Shared} 200", await app.AskAsync(second, plain, third, plain, other));
@@ -70,7 +71,8 @@ public sealed class SameHandlerTests
     [Fact]
     public async Task Parameter_OfARulesPath_KeepsItsCaseAndOneSpellingOfANumber()
     {
-        await using var app = await StartAsync(Twice("path", "/S/{code}/{n}", "code", "n"), app => app.MapGet("/s/{code}/{n:int}", () => "in"));
+        await using var app =
+            await StartAsync(Twice("path", "/S/{code}/{n}", "code", "n"), app => app.MapGet("/s/{code}/{n:int}", () => "in"));
 
         Assert.Equal($"{Shared} 200 200", await app.AskAsync("/s/aB/7", "/S/aB/07/", "/s/aB/7", "/s/aB/+7", "/s/Ab/7", "/s/ab/7"));
         Assert.Equal(0, (await app.Throttle.InspectAsync("twice", "aB|7"))!.Value.Limiter.Remaining);
@@ -83,7 +85,8 @@ public sealed class SameHandlerTests
     {
         await using var app = await StartAsync(Twice(attribute, pattern, "ip"));
 
-        Assert.Equal($"{Shared} 200", await app.AskAsync("/Account/Login/1", "/account/login", "/Account/Login/2", "/Account/Login", "/Home/Privacy"));
+        Assert.Equal(
+            $"{Shared} 200", await app.AskAsync("/Account/Login/1", "/account/login", "/Account/Login/2", "/Account/Login", "/Home/Privacy"));
         Assert.Empty(app.Log.Lines);
     }
 
@@ -131,7 +134,8 @@ public sealed class SameHandlerTests
     [InlineData("route", "/Account/**", "/Account/Login")]
     public async Task ExactSpellings_MatchOnlyWhatTheRequestHas(string attribute, string pattern, string request)
     {
-        await using var app = await StartAsync(Twice(attribute, pattern), app => app.UsePathBase("/identity"), options => options.ExactSpellings = true);
+        await using var app =
+            await StartAsync(Twice(attribute, pattern), app => app.UsePathBase("/identity"), options => options.ExactSpellings = true);
 
         Assert.Equal("200 200 200", await app.AskAsync(request, request, request));
     }

@@ -36,7 +36,8 @@ public sealed class SetupWarningTests
             },
             options =>
             {
-                options.Proxies = setup switch { "proxies" => TrustedProxies.Parse("10.0.0.0/8"), "others" => TrustedProxies.Loopback, _ => options.Proxies };
+                options.Proxies = setup switch { "proxies" => TrustedProxies.Parse(
+                    "10.0.0.0/8"), "others" => TrustedProxies.Loopback, _ => options.Proxies };
                 options.Attributes = setup == "own address" ? _ => [("ip", "192.0.2.1")] : null;
             });
 
@@ -46,7 +47,8 @@ public sealed class SetupWarningTests
     }
 
     [Theory]
-    [InlineData("x-api-key|hash", "nothing", "no request has the attribute 'x-api-key'; for a header call options.Headers.Add(\"x-api-key\")")]
+    [InlineData(
+        "x-api-key|hash", "nothing", "no request has the attribute 'x-api-key'; for a header call options.Headers.Add(\"x-api-key\")")]
     [InlineData("x-api-key|hash", "header", null)]
     [InlineData("tenant", "nothing", "The rule 'twice' limits none of these requests, because no request has the attribute 'tenant'")]
     [InlineData("tenant", "code", "Did you mean 'Tenant'?")]

@@ -80,7 +80,8 @@ public sealed class AccountLoginTests
     {
         // snippet: logins by account
         builder.Services.AddThrottle(LimitBy.SlidingLog("accounts", limit: 5, window: "10m", "account|trim|lower|hash"));
-        builder.Services.AddThrottleMiddleware(options => options.AttributesAsync = async http => [("account", await AccountOfAsync(http))]);
+        builder.Services.AddThrottleMiddleware(
+            options => options.AttributesAsync = async http => [("account", await AccountOfAsync(http))]);
 
         static async Task<string?> AccountOfAsync(HttpContext http)
         {

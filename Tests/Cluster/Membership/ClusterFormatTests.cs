@@ -49,7 +49,8 @@ public sealed class ClusterFormatTests
         var grain = cluster.Client.GetGrain<IRuleGrain>(IRuleGrain.Key);
         await cluster.Rules.ReplaceAsync([LimitBy.TokenBucket("a", 1, "1/s", "x-api-key")]);
         var list = new Condition("ip", [.. Enumerable.Range(0, networks).Select(i => $"10.{i / 256}.{i % 256}.0/24")]);
-        var rule = networks == 0 ? LimitBy.TokenBucket("a", 1, "1/s", "x-api-key|hash") : LimitBy.TokenBucket("a", 1, "1/s") with { Match = [list] };
+        var rule = networks == 0 ? LimitBy.TokenBucket(
+            "a", 1, "1/s", "x-api-key|hash") : LimitBy.TokenBucket("a", 1, "1/s") with { Match = [list] };
 
         var ofClient = await Record.ExceptionAsync(() => cluster.Rules.ReplaceAsync([rule]).AsTask());
         var ofGrain = await Record.ExceptionAsync(() => grain.ReplaceAsync([RuleWire.From(rule)], null, "a", null).AsTask());

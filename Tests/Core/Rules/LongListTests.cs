@@ -16,9 +16,11 @@ public sealed class LongListTests
     [InlineData("unknown", false)]
     public void Networks_ByTheTenThousand_AreNotComparedOneByOne(string address, bool isMatch)
     {
-        var condition = new Condition("ip", [.. Networks(10_000), .. Enumerable.Range(0, 10_000).Select(i => $"2001:db8:{i:x}::/48"), "192.0.2.7"]);
+        var condition =
+            new Condition("ip", [.. Networks(10_000), .. Enumerable.Range(0, 10_000).Select(i => $"2001:db8:{i:x}::/48"), "192.0.2.7"]);
         var limit = LimitBy.TokenBucket("cloud", 1, "1/h");
-        var rules = new RuleSet([limit with { Match = [condition] }, limit with { Id = "rest", Match = [condition with { Kind = ConditionKind.Not }] }]);
+        var rules = new RuleSet(
+            [limit with { Match = [condition] }, limit with { Id = "rest", Match = [condition with { Kind = ConditionKind.Not }] }]);
 
         Assert.Equal([isMatch, !isMatch], rules.Explain([("ip", address)]).Select(one => one.Matches));
         Assert.Equal(isMatch, new CompiledCondition(condition).IsMatchByIndex(address, out var compared));
@@ -46,7 +48,8 @@ public sealed class LongListTests
     [InlineData("a-x-3-y", false)]
     public void Patterns_OfEachKind_MatchInALongList(string value, bool isMatch)
     {
-        var patterns = Enumerable.Range(0, 9).SelectMany(i => new[] { $"exact-{i}", $"start-{i}*", $"*end-{i}", $"*middle-{i}*", $"a*{i}*z" });
+        var patterns =
+            Enumerable.Range(0, 9).SelectMany(i => new[] { $"exact-{i}", $"start-{i}*", $"*end-{i}", $"*middle-{i}*", $"a*{i}*z" });
 
         Assert.Equal(isMatch, new CompiledCondition(new("name", [.. patterns])).IsMatch(value));
     }
@@ -61,7 +64,8 @@ public sealed class LongListTests
         var rule = LimitBy.TokenBucket("crawlers", 1, "1/h") with { Match = [new(attribute, "*Googlebot/*")] };
 
         Assert.Equal(isMatch, new RuleSet([rule]).Explain([(attribute, Crawler)])[0].Matches);
-        Assert.Equal(warnings, RuleWarnings.MistakesOf(rule).Count(text => text.EndsWith("write '**Googlebot/**'.", StringComparison.Ordinal)));
+        Assert.Equal(
+            warnings, RuleWarnings.MistakesOf(rule).Count(text => text.EndsWith("write '**Googlebot/**'.", StringComparison.Ordinal)));
     }
 
     private static IEnumerable<string> Networks(int count) => Enumerable.Range(0, count).Select(i => $"10.{i / 256}.{i % 256}.0/24");

@@ -96,7 +96,8 @@ public sealed class OtherSpellingTests
     [Fact]
     public void Head_UnderARuleForGet_HasTheKeyOfGet()
     {
-        var rules = new RuleSet([Limit("get", new Condition("method", "GET")) with { Key = ["method"] }, Limit("any") with { Key = ["method"] }]);
+        var rules =
+            new RuleSet([Limit("get", new Condition("method", "GET")) with { Key = ["method"] }, Limit("any") with { Key = ["method"] }]);
 
         Assert.Equal(["GET", "HEAD"], rules.Explain(Request("/", "HEAD")).Select(one => one.Key));
     }
@@ -109,7 +110,8 @@ public sealed class OtherSpellingTests
     public async Task Request_WhereUnmatchedOnesAreRefused_NeedsARuleAsItIsWritten(string path, bool isAllowed)
     {
         var options = new LocalThrottleOptions { Unmatched = UnmatchedRequests.Refuse };
-        await using var throttle = new LocalThrottle(new LocalRules([Limit("known", new Condition("path", ["/login", "/files/**"]))]), options);
+        await using var throttle =
+            new LocalThrottle(new LocalRules([Limit("known", new Condition("path", ["/login", "/files/**"]))]), options);
 
         Assert.Equal(isAllowed, (await throttle.AcquireAsync(new(Request(path)))).IsAllowed);
     }
@@ -121,7 +123,8 @@ public sealed class OtherSpellingTests
         var rules = new RuleSet([Limit("login", new("path", "/login"), new("method", "GET")), .. others]);
 
         Assert.Equal("login", LimitsOf(rules, Request("/Login/;x", "HEAD")));
-        Assert.Equal("login", LimitsOf(rules, new Attributes("path", "/base/login").Behind([("method", "GET")]).WithSpellings(default, [("path", "/login")])));
+        Assert.Equal(
+            "login", LimitsOf(rules, new Attributes("path", "/base/login").Behind([("method", "GET")]).WithSpellings(default, [("path", "/login")])));
     }
 
     [Fact]

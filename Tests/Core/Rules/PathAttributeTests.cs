@@ -44,7 +44,8 @@ public sealed class PathAttributeTests
     [Fact]
     public void Presence_OfAParametersName_IsThatOfTheRequestsOwnAttribute()
     {
-        var anonymous = LimitBy.TokenBucket("anonymous", 2, "1/h") with { Match = [new("path", "/users/{user}"), Condition.Absent("user")] };
+        var anonymous =
+            LimitBy.TokenBucket("anonymous", 2, "1/h") with { Match = [new("path", "/users/{user}"), Condition.Absent("user")] };
         var rules = new RuleSet([anonymous, anonymous with { Id = "known", Match = [anonymous.Match[0], Condition.Present("user")] }]);
 
         Assert.Equal([true, false], rules.Explain([("path", "/users/ada")]).Select(one => one.Matches));

@@ -43,7 +43,8 @@ internal sealed class HeadersTarget() : FuzzTarget("headers", "the query and the
         try
         {
             var query = ForwardAuthQuery.Read(context.Request.Query);
-            foreach (var (name, value) in ForwardedAttributes.Of(context, query, TrustedProxies.Loopback).SelectMany(reading => reading))
+            var readings = ForwardedAttributes.Of(context, query, TrustedProxies.Loopback, RuleSet.Empty);
+            foreach (var (name, value) in readings.SelectMany(reading => reading))
             {
                 CheckNormal(name, value, query.Ignored);
             }

@@ -44,7 +44,8 @@ public sealed class EnvoySpellingTests
 
         foreach (var domain in Domains)
         {
-            Assert.Equal((domain, true, !isShared), (domain, await PassesAsync(node, domain, first), await PassesAsync(node, domain, second)));
+            Assert.Equal(
+                (domain, true, !isShared), (domain, await PassesAsync(node, domain, first), await PassesAsync(node, domain, second)));
         }
     }
 
@@ -57,7 +58,8 @@ public sealed class EnvoySpellingTests
     {
         await using var node = await EnvoyTestNode.StartAsync(
             [new("a.yaml", Config)],
-            configure: options => typeof(EnvoyOptions).GetProperty(setting)!.SetValue(options, setting == nameof(EnvoyOptions.ExactSpellings)),
+            configure: options => typeof(
+                EnvoyOptions).GetProperty(setting)!.SetValue(options, setting == nameof(EnvoyOptions.ExactSpellings)),
             rules: Rules);
 
         foreach (var domain in Domains)

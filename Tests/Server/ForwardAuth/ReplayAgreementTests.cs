@@ -13,7 +13,8 @@ public sealed class ReplayAgreementTests
         "/Account/Login", "/account/login/", "/account/login;x", "/account%2Flogin", "/a/b/..;/../account/login", "/t/a/x", "/T/A/x?y", "/t/a%2Fb/x",
     ];
 
-    private static readonly string[] Agents = ["Mozilla/5.0 (compatible; Googlebot/2.1; +http://www.google.com/bot.html)", "curl/8.0", "Safari"];
+    private static readonly string[] Agents =
+        ["Mozilla/5.0 (compatible; Googlebot/2.1; +http://www.google.com/bot.html)", "curl/8.0", "Safari"];
 
     [Theory]
     [InlineData("match: { path: /Account/Login, method: GET }, key: [ip]", 28)]
@@ -34,7 +35,8 @@ public sealed class ReplayAgreementTests
         {
             const string Referer = "https://www.example.com/a/b";
             log.Add($"127.0.0.1 - - [01/Jan/2026:00:00:00 +0000] \"{method} {target} HTTP/1.1\" 200 1 \"{Referer}\" \"{agent}\"");
-            (string, string)[] headers = [("X-Forwarded-Method", method), ("X-Forwarded-Uri", target), ("User-Agent", agent), ("Referer", Referer)];
+            (string, string)[] headers =
+                [("X-Forwarded-Method", method), ("X-Forwarded-Uri", target), ("User-Agent", agent), ("Referer", Referer)];
             using var answer = await node.SendAsync(HttpMethod.Get, "/v1/forward-auth", null, "", headers);
             refused += answer.IsSuccessStatusCode ? 0 : 1;
         }

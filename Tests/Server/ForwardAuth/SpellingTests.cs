@@ -78,7 +78,8 @@ public sealed class SpellingTests
 
         foreach (var sent in (string[])[value, other ?? value, value])
         {
-            using var answer = await node.SendAsync(HttpMethod.Get, $"/v1/forward-auth?{query}", null, "", ("X-Forwarded-Uri", path), (header, sent));
+            using var answer =
+                await node.SendAsync(HttpMethod.Get, $"/v1/forward-auth?{query}", null, "", ("X-Forwarded-Uri", path), (header, sent));
             statuses.Add((int)answer.StatusCode);
         }
 
@@ -86,8 +87,10 @@ public sealed class SpellingTests
     }
 
     [Theory]
-    [InlineData("", "GET /api/orders", "The rule 'keys' limits none of these requests, because no request has the attribute 'x-api-key'; add header=x-api-key")]
-    [InlineData("rule=jobs", "GET /", "The rule 'jobs' counts all requests together, because no request has the attribute 'customer'; add header=NAME:customer")]
+    [InlineData(
+        "", "GET /api/orders", "The rule 'keys' limits none of these requests, because no request has the attribute 'x-api-key'; add header=x-api-key")]
+    [InlineData(
+        "rule=jobs", "GET /", "The rule 'jobs' counts all requests together, because no request has the attribute 'customer'; add header=NAME:customer")]
     [InlineData("header=X-Api-Key", "GET /api/orders", null)]
     [InlineData("", "GET /t/acme/x", null)]
     public async Task Attribute_ThatTheQueryDoesNotProvide_IsNamedOnce(string query, string request, string? warning)
