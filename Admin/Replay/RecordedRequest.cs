@@ -105,7 +105,6 @@ internal sealed class RecordedRequest(RequestForm form)
         }
 
         var at = At ?? throw new InvalidOperationException("No field has told the instant.");
-        Add(LoggedHeaders.UserAgent, Find(LoggedHeaders.Agent));
         var request = _paths is { Length: > 1 } ? ThrottleRequest.AllOf([.. _paths.Select(WithPath)]) : RequestOf(_items);
         return new ReplayEntry(at, ReplayOp.Acquire, request)
         {

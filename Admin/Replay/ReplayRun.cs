@@ -17,6 +17,7 @@ internal sealed class ReplayRun(IThrottle throttle, RuleSet rules, VirtualTimePr
     private const int LinesBetweenReports = 1024;
 
     private readonly HeldLeases _leases = new();
+    private readonly bool _readsUserAgent = rules.ReadAttributes.Contains(LoggedHeaders.UserAgent);
     private readonly bool _hasConcurrency = rules.Rules.Any(rule => rule.Mode != RuleMode.Off && HasLeases(rule));
 
     /// <summary>Replays all lines.</summary>
@@ -37,6 +38,7 @@ internal sealed class ReplayRun(IThrottle throttle, RuleSet rules, VirtualTimePr
         {
             var number = lines.Sorted.CurrentKey.Number;
             var entry = format.Read(lines.Sorted.CurrentText);
+            entry = _readsUserAgent ? entry with { Request = WithUserAgent(entry.Request) } : entry;
             seen.Add(entry.Request.Attributes);
             doubts.Add(number, entry.Doubts);
             if (pace is not null)
@@ -120,6 +122,18 @@ internal sealed class ReplayRun(IThrottle throttle, RuleSet rules, VirtualTimePr
 
         await throttle.EndLeaseAsync(lease, cancellationToken).ConfigureAwait(false);
         return await throttle.PeekAsync(request with { Cost = 0 }, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Gives the user agent of a log the name that it has in a live request.</summary>
+    private static ThrottleRequest WithUserAgent(in ThrottleRequest request)
+    {
+        if (request.Attributes.Find(LoggedHeaders.Agent) is not { } agent || request.Attributes.Find(LoggedHeaders.UserAgent) is not null)
+        {
+            return request;
+        }
+
+        var readings = request.Split().Select(one => one with { Attributes = one.Attributes.Behind([(LoggedHeaders.UserAgent, agent)]) });
+        return ThrottleRequest.AllOf([.. readings]);
     }
 
     private static bool HasLeases(Rule rule) => rule.AllLimits.Any(limit => limit is ConcurrencySpec);

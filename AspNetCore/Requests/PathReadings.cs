@@ -23,20 +23,20 @@ internal sealed partial class PathReadings
     /// <param name="encodedSlash">The application's reading of <c>%2F</c>; both count unless it is Keep or Split.</param>
     public PathReadings(string target, EncodedSlash encodedSlash = default)
     {
-        // Rules drop the parameters of a normal path themselves. That is too late if they hide a dot segment or an encoded slash.
         var written = WithoutQuery(target);
-        var hasParameters = written.Contains(';', StringComparison.Ordinal);
-        if (hasParameters && (written.Contains('%', StringComparison.Ordinal) || written.Contains("..", StringComparison.Ordinal)))
+        Fault = WrittenPath.TryRead(target, encodedSlash, out _only, out var fault) ? null : fault;
+
+        // Rules drop the parameters of a normal path themselves. That is too late if they hide a dot segment or an encoded slash.
+        if (written.Contains(';', StringComparison.Ordinal) && (Fault is not null || DotsOrSlash().IsMatch(written)))
         {
             _withoutParameters = new(WithoutParameters(written), encodedSlash);
         }
 
-        if (WrittenPath.TryRead(target, encodedSlash, out _only, out var fault))
+        if (Fault is null)
         {
             return;
         }
 
-        Fault = fault;
         _written = Escape().Replace(WithoutHost(written), escape => escape.Value.ToUpperInvariant());
         _written = _written.Replace("%2E", ".", StringComparison.Ordinal);
         if (encodedSlash == EncodedSlash.Split)
@@ -120,6 +120,9 @@ internal sealed partial class PathReadings
         var low = Convert.ToInt32(overlong.Groups[2].Value, 16) & 0x3F;
         return char.ToString((char)((high << 6) | low));
     }
+
+    [GeneratedRegex(@"\.\.|%2[EeFf]")]
+    private static partial Regex DotsOrSlash();
 
     [GeneratedRegex("%[0-9a-fA-F]{2}")]
     private static partial Regex Escape();

@@ -91,7 +91,6 @@ internal sealed class EnvoySpellings
         return _exact[NameOf(entry.Key, entry.Value)].Concat(_exact[NameOf(entry.Key, bare)]).Concat(_wildcards)
             .Select(view => view.Read(request, []))
             .OfType<string>()
-            .Prepend(bare)
             .Except([entry.Value], StringComparer.Ordinal);
     }
 }

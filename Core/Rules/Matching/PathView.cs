@@ -3,7 +3,10 @@ using Throttle.Core.Rules.Patterns;
 namespace Throttle.Core.Rules.Matching;
 
 /// <summary>Finds the spelling of a request's path that a rule counts, and the parameters in it.</summary>
-/// <remarks>A path that a pattern matches as it is written stays as it is. So stored buckets and overrides keep their keys.</remarks>
+/// <remarks>
+/// A path stays as it is written, so that stored buckets and overrides keep their keys. It changes only to match a pattern, or if it also
+/// matches without its <c>;parameters</c>.
+/// </remarks>
 /// <param name="attribute">The name of the path.</param>
 /// <param name="patterns">The rule's patterns for it.</param>
 internal sealed class PathView(string attribute, IEnumerable<string> patterns)
@@ -19,7 +22,7 @@ internal sealed class PathView(string attribute, IEnumerable<string> patterns)
     {
         var bare = request.WithoutPathParameters();
         var path = bare is null ? null : ReadFirstMatch(bare.Value, parameters);
-        path ??= ReadFirstMatch(request, parameters) ?? FirstOf(bare ?? request);
+        path ??= ReadFirstMatch(request, parameters) ?? FirstOf(request);
         return path is null ? null : Spelling.OfValue(attribute, path, request.Ignores);
     }
 

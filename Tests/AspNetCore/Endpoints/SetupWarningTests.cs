@@ -36,8 +36,12 @@ public sealed class SetupWarningTests
             },
             options =>
             {
-                options.Proxies = setup switch { "proxies" => TrustedProxies.Parse(
-                    "10.0.0.0/8"), "others" => TrustedProxies.Loopback, _ => options.Proxies };
+                options.Proxies = setup switch
+                {
+                    "proxies" => TrustedProxies.Parse("10.0.0.0/8"),
+                    "others" => TrustedProxies.Loopback,
+                    _ => options.Proxies,
+                };
                 options.Attributes = setup == "own address" ? _ => [("ip", "192.0.2.1")] : null;
             });
 

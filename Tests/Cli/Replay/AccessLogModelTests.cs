@@ -82,7 +82,7 @@ public sealed class AccessLogModelTests
     {
         public DateTimeOffset Time => Start.AddSeconds(Second);
 
-        public bool IsPresentation => Method is "GET" && Path.StartsWith("/presentations/", StringComparison.Ordinal);
+        public bool IsPresentation => Method is "GET" or "HEAD" && Path.StartsWith("/presentations/", StringComparison.Ordinal);
 
         public string Line => string.Create(CultureInfo.InvariantCulture, $"{Ip} - - [{Time:dd/MMM/yyyy:HH:mm:ss} +0000] \"{Method} {Path} HTTP/1.1\" 200 {Bytes} \"-\" \"curl/8\"");
     }

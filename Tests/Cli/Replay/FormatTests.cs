@@ -165,7 +165,10 @@ public sealed class FormatTests : IDisposable
 
     [Theory]
     [InlineData("/LOGIN/", "0 without", "--path-case", "ignore", "--last-slash", "ignore")]
-    [InlineData("/LOGIN/", "1 without", "--path-case", "ignore")]
+    [InlineData("/LOGIN/", "1 without", "--path-case", "ignore", "--last-slash", "keep")]
+    [InlineData("/LOGIN/", "0 without")]
+    [InlineData("/LOGIN", "1 without", "--path-case", "keep")]
+    [InlineData("/login;x", "1 without", "--spellings", "exact")]
     [InlineData("/x%2Flogin", "0 without", "--encoded-slash", "split")]
     [InlineData("/x%2Flogin", "1 without", "--encoded-slash", "keep")]
     public async Task Replay_AsTheApplicationReadsPaths_MatchesItsRules(string path, string unmatched, params string[] options)

@@ -36,6 +36,10 @@ public sealed class OtherSpellingTests
         Assert.Equal(key, rules.Explain(Request(path))[0].Key);
     }
 
+    [Fact]
+    public void Path_UnderARuleWithoutAPattern_KeepsItsKey() =>
+        Assert.Equal("/A;b=c/", new RuleSet([Limit("limit") with { Key = ["path"] }]).Explain(Request("/A;b=c/"))[0].Key);
+
     [Theory]
     [InlineData("/health", "")]
     [InlineData("/Health", "general")]
