@@ -1,0 +1,67 @@
+using Throttle.Core.Rules;
+using Throttle.Testing.Spellings;
+
+namespace Throttle.Tests.AspNetCore.Spellings;
+
+/// <summary>A Razor page is one endpoint with several handlers, and it may have two paths.</summary>
+public sealed class RazorPageTests
+{
+    private const int Limit = SpellingJudge.Limit;
+    private const int Requests = Limit + 2;
+
+    [Fact]
+    public async Task Page_ThatNamesARuleForPost_LimitsOnlyItsPost()
+    {
+        await using var site = await LimitedSite.StartAsync(SiteKind.RazorPages, [LimitedSite.SignUpRule]);
+
+        Assert.Equal(Requests, await RunAsync(site, "GET /signup", "sign-up-form"));
+        Assert.Equal(Limit, await RunAsync(site, "POST /signup", "sign-up"));
+        Assert.Equal(0, await RunAsync(site, "post /SignUp/?handler=other", "sign-up"));
+        Assert.Equal(Requests, await RunAsync(site, "GET /signup", "sign-up-form"));
+        Assert.Equal(Requests, await RunAsync(site, "HEAD /signup", "sign-up-form"));
+    }
+
+    [Fact]
+    public async Task Head_OfAPageWithOnHead_IsNotCountedAsGet()
+    {
+        await using var site = await StartAsync(LimitedSite.RuleOf("download", "GET", "/download", "ip"));
+
+        Assert.Equal(Requests, await RunAsync(site, "HEAD /download", "size"));
+        Assert.Equal(Limit, await RunAsync(site, "GET /download", "download"));
+        Assert.Equal(Requests, await RunAsync(site, "HEAD /download", "size"));
+    }
+
+    [Theory]
+    [InlineData("/", "/Index")]
+    [InlineData("/Index", "/")]
+    public async Task Rule_ForOnePathOfAnIndexPage_DrawsAWarning(string covered, string missed)
+    {
+        await using var site = await StartAsync(LimitedSite.RuleOf("home", "GET", covered, "ip"));
+
+        var warning = Assert.Single(site.Warnings, IsAboutARule);
+        Assert.Contains($"only in part: it matches '{covered}', but not '{missed}'", warning, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Rule_ForBothPathsOfAnIndexPage_LimitsItWithoutAWarning()
+    {
+        var rule = LimitedSite.RuleOf("home", "GET", "/", "ip") with { Match = [new("path", ["/", "/Index"])] };
+        await using var site = await StartAsync(rule);
+
+        Assert.Equal(Limit, await RunAsync(site, "GET /", "index"));
+        Assert.Equal(0, await RunAsync(site, "GET /index", "index"));
+        Assert.DoesNotContain(site.Warnings, IsAboutARule);
+    }
+
+    private static bool IsAboutARule(string warning) => warning.Contains("rule", StringComparison.OrdinalIgnoreCase);
+
+    private static Task<LimitedSite> StartAsync(Rule rule) => LimitedSite.StartAsync(SiteKind.RazorPages, [rule, LimitedSite.SignUpRule]);
+
+    /// <summary>Sends more requests than the limit allows, and returns how often the handler ran for them.</summary>
+    private static async Task<int> RunAsync(LimitedSite site, string line, string handler)
+    {
+        var before = await site.Client.CountRunsAsync(handler);
+        await site.Client.SendAllAsync([.. Enumerable.Repeat(line, Requests)]);
+        return await site.Client.CountRunsAsync(handler) - before;
+    }
+}
