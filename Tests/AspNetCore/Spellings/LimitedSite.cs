@@ -32,7 +32,8 @@ internal sealed class LimitedSite(WebApplication app) : IAsyncDisposable
         LimitBy.SlidingLog(id, SpellingJudge.Limit, "1m", key) with { Match = [new("path", [path]), new("method", [method])] };
 
     /// <summary>Starts the site. Without rules, it has no middleware.</summary>
-    public static async Task<LimitedSite> StartAsync(SiteKind kind, Rule[] rules, bool hasBase = false, bool isExact = false)
+    public static async Task<LimitedSite> StartAsync(
+        SiteKind kind, Rule[] rules, bool hasBase = false, bool isExact = false, bool ignoresCase = true)
     {
         var builder = WebApplication.CreateEmptyBuilder(new());
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0));
@@ -41,7 +42,11 @@ internal sealed class LimitedSite(WebApplication app) : IAsyncDisposable
         AddHandlers(builder.Services, kind);
         if (rules.Length > 0)
         {
-            builder.Services.AddThrottle(rules).AddThrottleMiddleware(options => options.ExactSpellings = isExact);
+            builder.Services.AddThrottle(rules).AddThrottleMiddleware(options =>
+            {
+                options.ExactSpellings = isExact;
+                options.IgnoresPathCase = ignoresCase;
+            });
         }
 
         var app = builder.Build();

@@ -119,5 +119,6 @@ public sealed class AllFrontsTests : IAsyncLifetime
         (await _caller.AskAsync<RateLimitRequest, RateLimitResponse>(method, call)).OverallCode == RateLimitResponse.Types.Code.Ok;
 
     private async Task<bool> ReplayAsync(string line) =>
-        (await _node.Node.Throttle.ReserveAsync(new ReplayFormats(new()).Find(ReplayFormats.NginxJson)!.Read(Encoding.UTF8.GetBytes(line)).Request)).Rules.Count == 4;
+        (await _node.Node.Throttle.ReserveAsync(new ReplayFormats(new()).Find(ReplayFormats.NginxJson)!.Read(Encoding.UTF8.GetBytes(line)).Request))
+            .Rules.DistinctBy(answer => answer.Rule.Id).Count() == 4;
 }
