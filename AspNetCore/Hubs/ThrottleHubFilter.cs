@@ -40,7 +40,7 @@ internal sealed class ThrottleHubFilter(
             throw new HubException(ApiProblem.Refused(decision).Detail, new ThrottleRefusedException(decision));
         }
 
-        foreach (var (_, taken) in admission.Taken)
+        foreach (var (_, taken, _) in admission.Taken)
         {
             log.Note(taken);
         }
@@ -53,7 +53,7 @@ internal sealed class ThrottleHubFilter(
     private async Task ReturnUncountedAsync(Admission admission)
     {
         var counted = options.Value.CountedStatuses;
-        if (counted.Count > 0 && admission.Taken.First() is (null, var matched)
+        if (counted.Count > 0 && admission.Taken[0] is (null, var matched, _)
             && Admission.PartOf(matched, answer => answer.Lease is null && counted.ContainsKey(answer.Rule.Id)) is { Rules.Count: > 0 } uncounted)
         {
             await throttle.ReturnAsync(uncounted, CancellationToken.None).ConfigureAwait(false);

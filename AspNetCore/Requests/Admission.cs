@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Throttle.Core;
 using Throttle.Core.Rules;
 
@@ -15,7 +16,7 @@ internal sealed class Admission(IThrottle throttle, TimeProvider time, ICollecti
     public string? Rule { get; private set; }
 
     /// <summary>The allowed decisions, each with the rule that was named for it.</summary>
-    public IEnumerable<(string? Rule, Decision Decision)> Taken => _taken.Select(taken => (taken.Rule, taken.Decision));
+    public ReadOnlySpan<(string? Rule, Decision Decision, HeldLease? Lease)> Taken => CollectionsMarshal.AsSpan(_taken);
 
     /// <summary>Returns the part of an allowed decision that some of its rules have.</summary>
     public static Decision PartOf(Decision decision, Func<RuleDecision, bool> isIncluded)

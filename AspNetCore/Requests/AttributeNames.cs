@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Collections.Frozen;
 using System.Diagnostics.CodeAnalysis;
 
@@ -33,6 +34,9 @@ public static class AttributeNames
     /// </summary>
     public const int MaxValueLength = 8_192;
 
+    private static readonly SearchValues<char> TokenCharacters =
+        SearchValues.Create("!#$%&'*+-.^_`|~0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz");
+
     private static readonly FrozenSet<string> Own = FrozenSet.Create(StringComparer.OrdinalIgnoreCase, Ip, Method, Path, Host, User, Route, Proto);
 
     /// <summary>Whether a name is one of these, so that nothing else can be called by it.</summary>
@@ -40,8 +44,8 @@ public static class AttributeNames
 
     /// <summary>Whether a text is a token (RFC 9110), as the names of header fields and methods are.</summary>
     public static bool IsToken([NotNullWhen(true)] string? name) =>
-        !string.IsNullOrEmpty(name) && name.All(IsTokenCharacter);
+        !string.IsNullOrEmpty(name) && !name.AsSpan().ContainsAnyExcept(TokenCharacters);
 
     /// <summary>Whether tokens may hold a character.</summary>
-    internal static bool IsTokenCharacter(char c) => char.IsAsciiLetterOrDigit(c) || "!#$%&'*+-.^_`|~".Contains(c, StringComparison.Ordinal);
+    internal static bool IsTokenCharacter(char c) => TokenCharacters.Contains(c);
 }

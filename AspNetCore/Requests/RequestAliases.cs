@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Microsoft.AspNetCore.Http;
 using Throttle.AspNetCore.Endpoints;
 using Throttle.Core;
@@ -11,11 +12,12 @@ internal static class RequestAliases
     /// <summary>Returns the attributes with their <see cref="Attributes.Aliases"/>.</summary>
     /// <param name="attributes">The attributes of the request.</param>
     /// <param name="request">The request.</param>
+    /// <param name="form">The form of its endpoint; null if it has none.</param>
     /// <param name="options">The options.</param>
     /// <param name="ownCount">The number of attributes at the start that the application has made. They have no aliases.</param>
-    public static Attributes AddTo(in Attributes attributes, HttpRequest request, ThrottleMiddlewareOptions options, int ownCount)
+    public static Attributes AddTo(
+        in Attributes attributes, HttpRequest request, EndpointForm? form, ThrottleMiddlewareOptions options, int ownCount)
     {
-        var form = EndpointForm.Of(request.HttpContext.GetEndpoint());
         List<(string Name, string Value)>? aliases = null;
         var spellings = OtherSpellings.None;
         if (!IsOwn(attributes, AttributeNames.Path, ownCount))
@@ -37,7 +39,8 @@ internal static class RequestAliases
             (aliases ??= []).Add((AttributeNames.Route, form.Pattern!));
         }
 
-        return attributes.WithSpellings(spellings, aliases is null ? [] : [.. aliases.Distinct()]);
+        var isPlain = aliases is null && spellings == OtherSpellings.None;
+        return isPlain ? attributes : attributes.WithSpellings(spellings, CollectionsMarshal.AsSpan(aliases));
     }
 
     private static bool IsOwn(in Attributes attributes, string name, int ownCount)
@@ -63,14 +66,13 @@ internal static class RequestAliases
     {
         var plain = form is null || options.ExactSpellings ? request.Path : form.PlainPathOf(request);
         var hasBases = !options.ExactSpellings && (request.PathBase.HasValue || options.PathBases.Length > 0);
-        var whole = NormalForm.PathOf(request.PathBase.Add(plain));
-        if (whole == path && !hasBases)
+        if (plain.Value == path && !hasBases)
         {
             return;
         }
 
         aliases ??= [];
-        aliases.Add((AttributeNames.Path, whole));
+        AddPath(aliases, request.PathBase.Add(plain));
         if (!hasBases)
         {
             return;
@@ -85,14 +87,23 @@ internal static class RequestAliases
 
     private static void AddBases(List<(string Name, string Value)> aliases, HttpRequest request, PathString path, PathString[] bases)
     {
-        aliases.Add((AttributeNames.Path, NormalForm.PathOf(path)));
+        AddPath(aliases, path);
         foreach (var pathBase in bases)
         {
             // The path still has its base if UsePathBase comes later.
             var isTaken = request.PathBase.Value?.EndsWith(pathBase.Value!, StringComparison.OrdinalIgnoreCase) == true;
             var hasBase = path.StartsWithSegments(pathBase, StringComparison.OrdinalIgnoreCase, out var rest);
             var other = hasBase && !isTaken ? rest : pathBase.Add(path);
-            aliases.Add((AttributeNames.Path, NormalForm.PathOf(other)));
+            AddPath(aliases, other);
+        }
+    }
+
+    private static void AddPath(List<(string Name, string Value)> aliases, PathString path)
+    {
+        var alias = (AttributeNames.Path, NormalForm.PathOf(path));
+        if (!aliases.Contains(alias))
+        {
+            aliases.Add(alias);
         }
     }
 }

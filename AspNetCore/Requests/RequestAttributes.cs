@@ -42,7 +42,11 @@ public static class RequestAttributes
     {
         var all = new List<(string Name, string Value)>(6 + options.Headers.Count + first.Length);
         all.AddRange(first);
-        all.AddRange(options.AttributesAsync is null ? [] : AwaitedAttributes.Of(context) ?? []);
+        if (options.AttributesAsync is not null)
+        {
+            all.AddRange(AwaitedAttributes.Of(context) ?? []);
+        }
+
         AddOwn(all, options, hasOwn ? options.Attributes?.Invoke(context) : null);
         var ownCount = all.Count;
         var request = context.Request;
@@ -63,7 +67,7 @@ public static class RequestAttributes
             LoggedHeaders.Add(all, request.Headers, rules);
         }
 
-        return RequestAliases.AddTo(Make(all, options.Ignored), request, options, ownCount);
+        return RequestAliases.AddTo(Make(all, options.Ignored), request, form, options, ownCount);
     }
 
     /// <summary>Attributes of what a client sent, all values whole.</summary>
@@ -105,7 +109,12 @@ public static class RequestAttributes
         List<(string Name, string Value)> all, ThrottleMiddlewareOptions options, IEnumerable<(string Name, string Value)>? own)
     {
         const int MostNames = 100;
-        foreach (var (name, value) in own ?? [])
+        if (own is null)
+        {
+            return;
+        }
+
+        foreach (var (name, value) in own)
         {
             Add(all, name ?? throw new InvalidOperationException("options.Attributes has returned an attribute without a name."), value);
             if (value is null && !options.NamesWithoutValue.ContainsKey(name) && options.NamesWithoutValue.Count < MostNames)

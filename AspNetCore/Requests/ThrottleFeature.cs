@@ -7,7 +7,7 @@ namespace Throttle.AspNetCore.Requests;
 /// <summary>Remembers which rules a request has asked, so that it pays each only once. An error page runs the pipeline again, and an endpoint may name a rule that has matched already.</summary>
 internal sealed class ThrottleFeature : IThrottleFeature
 {
-    private readonly HashSet<string?> _asked = [];
+    private readonly List<string?> _asked = [];
     private readonly List<Decision> _decisions = [];
 
     public Decision Decision => _decisions.Count > 0 ? _decisions[^1] : throw new InvalidOperationException("Nothing has been answered yet.");

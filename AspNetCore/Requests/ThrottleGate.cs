@@ -147,7 +147,7 @@ internal sealed class ThrottleGate
     private List<StatusRefund>? Note(HttpContext context, Admission admission)
     {
         List<StatusRefund>? refunds = null;
-        foreach (var (rule, decision) in admission.Taken)
+        foreach (var (rule, decision, _) in admission.Taken)
         {
             _directions?.NoteIncoming(rule, decision);
             _decisions.Note(decision);
