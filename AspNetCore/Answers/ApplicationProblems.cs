@@ -33,6 +33,25 @@ internal static class ApplicationProblems
         await ProblemJson.WriteAsync(context, problem).ConfigureAwait(false);
     }
 
+    /// <summary>Answers without a status page, a user and an endpoint, which would show how far the request has come.</summary>
+    public static async Task WriteAnonymouslyAsync(HttpContext context, ApiProblem problem)
+    {
+        var user = context.User;
+        var endpoint = context.GetEndpoint();
+        context.Features.Get<IStatusCodePagesFeature>()?.Enabled = false;
+        context.User = new();
+        context.SetEndpoint(null);
+        try
+        {
+            await WriteAsync(context, problem).ConfigureAwait(false);
+        }
+        finally
+        {
+            context.User = user;
+            context.SetEndpoint(endpoint);
+        }
+    }
+
     private static async Task<bool> TryWriteAsync(IProblemDetailsService service, ProblemDetailsContext problem)
     {
         if (!await service.TryWriteAsync(problem).ConfigureAwait(false))

@@ -21,14 +21,15 @@ internal sealed class AnswerWriter(ThrottleMiddlewareOptions options, TimeProvid
         return feature;
     }
 
-    /// <summary>Answers a refusal.</summary>
-    public Task RefuseAsync(HttpContext context, string? rule, Decision decision)
+    /// <summary>Answers a refusal. A lockout must look the same for right and for wrong credentials.</summary>
+    public Task RefuseAsync(HttpContext context, string? rule, Decision decision, bool isLockout = false)
     {
         log.Note(decision);
         SetFields(context, Note(context, rule, decision));
         if (options.OnRefused is not { } answer)
         {
-            return ApplicationProblems.WriteAsync(context, ApiProblem.Refused(decision));
+            var problem = ApiProblem.Refused(decision);
+            return isLockout ? ApplicationProblems.WriteAnonymouslyAsync(context, problem) : ApplicationProblems.WriteAsync(context, problem);
         }
 
         context.Response.StatusCode = ApiProblem.StatusOf(decision);

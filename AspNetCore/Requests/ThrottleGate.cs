@@ -75,7 +75,7 @@ internal sealed class ThrottleGate
     {
         (context.Features.Get<IThrottleFeature>() as ThrottleFeature)?.ForgetDecisions();
         _metrics.CountRefused(NamedRules.OfEndpoint(context).Contains(lockout.Rule?.Id, StringComparer.Ordinal) ? lockout.Rule?.Id : null);
-        return Answers.RefuseAsync(context, lockout.Rule?.Id, lockout);
+        return Answers.RefuseAsync(context, lockout.Rule?.Id, lockout, isLockout: true);
     }
 
     /// <summary>The requests that carry the messages of a hub take no permits, but they have credentials.</summary>

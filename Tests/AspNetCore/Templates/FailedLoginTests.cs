@@ -112,6 +112,27 @@ public sealed class FailedLoginTests
         Assert.Equal((3, 27), (statuses.Count(status => status == "401"), statuses.Count(status => status == "429")));
     }
 
+    [Theory]
+    [InlineData("pages authentication authorization throttle")]
+    [InlineData("redirects authentication authorization throttle")]
+    public async Task Lockout_InABrowserOfAnApplicationWithItsOwnErrors_ShowsNothingOfTheKey(string order)
+    {
+        await using var app = await StartAsync(order, isNamed: true, services => services.AddProblemDetails(
+            options => options.CustomizeProblemDetails = problem =>
+            {
+                problem.ProblemDetails.Extensions.Remove("traceId");
+                problem.ProblemDetails.Extensions["signedIn"] = problem.HttpContext.User.Identity?.IsAuthenticated == true;
+            }));
+        app.Client.DefaultRequestHeaders.Add("Accept", "text/html, */*");
+        await app.StatusesAsync(4, "/first", "First", "wrong");
+
+        using var wrong = await app.SendAsync("/first", "First", "wrong");
+        using var right = await app.SendAsync("/first", "First", "right");
+
+        Assert.Equal(await ShownAsync(wrong), await ShownAsync(right));
+        Assert.Contains("\"signedIn\":false", await right.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Denial_BelowTheLimit_KeepsItsBodyAndCostsNoOtherRule()
     {
