@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.HttpOverrides;
 using Microsoft.Extensions.DependencyInjection;
 using Throttle.AspNetCore.Requests;
 using Throttle.Core;
+using Throttle.Core.Queues;
 using Throttle.Core.Rules;
 using Throttle.Tests.AspNetCore.Templates;
 using static Throttle.Tests.AspNetCore.Endpoints.SiteApp;
@@ -136,9 +137,28 @@ public sealed class SetupWarningTests
         AssertLogged(app, warning);
     }
 
+    [Theory]
+    [InlineData("mail", false, "The queue 'mail' has a processor, and it also limits ordinary requests")]
+    [InlineData("mail", true, null)]
+    [InlineData("pace", false, null)]
+    public async Task Queue_WithAProcessorThatAlsoTakesRequests_IsNamedAtTheStart(string id, bool onlyByName, string? warning)
+    {
+        var queue = LimitBy.Queue(id, capacity: 10, drain: "1/s", "ip") with { OnlyByName = onlyByName };
+        await using var app = await StartAsync(queue, addServices: services => services.AddScoped<IWorkProcessor, Mailer>());
+
+        AssertLogged(app, warning);
+    }
+
     private static void AssertLogged(TemplateApp app, string? warning)
     {
         Assert.True(app.Log.Lines.Count == (warning is null ? 0 : 1), string.Join('\n', app.Log.Lines));
         Assert.All(app.Log.Lines, line => Assert.Contains(warning!, line, StringComparison.Ordinal));
+    }
+
+    private sealed class Mailer : IWorkProcessor
+    {
+        public bool CanProcess(Rule rule) => rule.Id == "mail";
+
+        public ValueTask<WorkResult> ProcessAsync(WorkDelivery delivery, CancellationToken cancellationToken) => new(WorkResult.Done);
     }
 }
