@@ -210,8 +210,10 @@ public readonly struct Attributes : IReadOnlyCollection<(string Name, string Val
         var ofPath = ignored.HasFlag(OtherSpellings.PathCase) ? IgnoredSpelling.PathCase : IgnoredSpelling.None;
         ofPath |= ignored.HasFlag(OtherSpellings.LastSlash) ? IgnoredSpelling.LastSlash : IgnoredSpelling.None;
         var reading = ofPath == IgnoredSpelling.None ? this : Ignoring(Ignores | ofPath);
+        var addsSlash = ofPath.HasFlag(IgnoredSpelling.LastSlash) && !Ignores.HasFlag(IgnoredSpelling.LastSlash) && !HasLastSlash();
         return reading with
         {
+            Ignores = addsSlash ? reading.Ignores | Spelling.StarNeedsSlash : reading.Ignores,
             MatchesAliases = ignored.HasFlag(OtherSpellings.Aliases),
             Spellings = Spellings & ~OtherSpellings.Parameters,
         };
@@ -249,6 +251,19 @@ public readonly struct Attributes : IReadOnlyCollection<(string Name, string Val
         new Attributes([.. first, .. CopyAll()], first.Length + Count, this).Ignoring(Ignores);
 
     private (string Name, string Value)[] CopyAll() => _all is not null ? [.. _all] : Count == 0 ? [] : [_first];
+
+    private bool HasLastSlash()
+    {
+        for (var i = 0; i < Count; i++)
+        {
+            if (this[i].Value.EndsWith('/') && Spelling.IsPath(this[i].Name))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
 
     private bool AgreesWith(in Attributes other)
     {

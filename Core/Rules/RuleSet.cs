@@ -17,7 +17,7 @@ public sealed partial class RuleSet
 
     // Null if every rule counts the attributes as they are.
     private readonly RuleView?[]? _views;
-    private readonly CompiledRules?[] _spelled = new CompiledRules?[(int)(IgnoredSpelling.Names | IgnoredSpelling.PathCase | IgnoredSpelling.LastSlash) + 1];
+    private readonly CompiledRules?[] _spelled = new CompiledRules?[2 * (int)Spelling.StarNeedsSlash];
 
     /// <summary>Validates and compiles rules.</summary>
     /// <param name="rules">The rules, in order.</param>

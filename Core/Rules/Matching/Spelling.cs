@@ -9,6 +9,11 @@ namespace Throttle.Core.Rules.Matching;
 /// </summary>
 internal static class Spelling
 {
+    /// <summary>
+    /// Beside <see cref="IgnoredSpelling.LastSlash"/>: <c>/users/*</c> does not match <c>/users</c>, which is the list and not an item.
+    /// </summary>
+    public const IgnoredSpelling StarNeedsSlash = (IgnoredSpelling)8;
+
     /// <summary>Whether an attribute holds a path, by our name, by that of HTTP/2, or by one of Envoy's.</summary>
     public static bool IsPath(string attribute) => attribute is "path" or "PATH" or ":path" or "request.path" or "request.url_path";
 
@@ -65,7 +70,7 @@ internal static class Spelling
     private static IEnumerable<string> OfPath(string pattern, IgnoredSpelling ignored)
     {
         yield return pattern;
-        if (!ignored.HasFlag(IgnoredSpelling.LastSlash))
+        if (!ignored.HasFlag(IgnoredSpelling.LastSlash) || (ignored.HasFlag(StarNeedsSlash) && Stars(pattern) == 1))
         {
             yield break;
         }
