@@ -59,6 +59,7 @@ public static class RuleFileWriter
     }
 
     /// <summary>Writes one field on each line. Conditions and plans also have separate lines. Lists, and the numbers of a limit, are on one line.</summary>
+    /// <remarks>A list of thousands of networks has one on each line, so that a version control system shows its changes.</remarks>
     private static void WriteRule(StringBuilder text, JsonObject rule)
     {
         var indent = "  - ";
@@ -78,14 +79,25 @@ public static class RuleFileWriter
         }
     }
 
-    private static void WriteLines(StringBuilder text, JsonObject fields)
+    private static void WriteLines(StringBuilder text, JsonObject fields, string indent = "      ")
     {
         text.Append('\n');
         foreach (var (name, value) in fields)
         {
-            text.Append("      ").Append(Scalar(name)).Append(": ");
-            WriteFlow(text, value);
-            text.Append('\n');
+            text.Append(indent).Append(Scalar(name)).Append(':');
+            switch (value)
+            {
+                case JsonArray { Count: > RuleLimits.MaxPatterns } networks:
+                    text.Append('\n').AppendJoin("", networks.Select(network => $"{indent}  - {Scalar(network!.GetValue<string>())}\n"));
+                    break;
+                case JsonObject map when map["not"] is JsonArray { Count: > RuleLimits.MaxPatterns }:
+                    WriteLines(text, map, $"{indent}  ");
+                    break;
+                default:
+                    WriteFlow(text.Append(' '), value);
+                    text.Append('\n');
+                    break;
+            }
         }
     }
 

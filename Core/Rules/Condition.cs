@@ -32,6 +32,8 @@ namespace Throttle.Core.Rules;
 /// </param>
 public sealed record Condition(string Attribute, ValueList<string> Patterns)
 {
+    private const int MostShown = 50;
+
     /// <summary>Creates a condition with one pattern.</summary>
     public Condition(string attribute, string pattern)
         : this(attribute, [pattern])
@@ -62,7 +64,9 @@ public sealed record Condition(string Attribute, ValueList<string> Patterns)
     };
 
     /// <summary>Returns the patterns for messages: <c>/a or /b</c>.</summary>
-    internal string AnyOf() => string.Join(" or ", Patterns);
+    internal string AnyOf() => Patterns.Count <= MostShown
+        ? string.Join(" or ", Patterns)
+        : $"{string.Join(" or ", Patterns.Take(3))} or one of {Patterns.Count - 3} others";
 
     /// <summary>Returns a pattern that matches exactly this text, whatever characters it contains.</summary>
     public static string Exactly(string text)

@@ -39,12 +39,31 @@ public sealed record RuleDiff(
             var old = Find(before, name);
             if (!string.Equals(old, text, StringComparison.Ordinal))
             {
-                fields.Add(new RuleFieldChange(name, old, text));
+                fields.Add(ChangeOfLongList(name, oldRule, newRule) ?? new RuleFieldChange(name, old, text));
             }
         }
 
         fields.AddRange(before.Where(field => Find(after, field.Name) is null).Select(field => new RuleFieldChange(field.Name, field.Text, null)));
         return new RuleChange(newRule.Id, fields);
+    }
+
+    /// <summary>Shows only the removed and the added entries of a list of networks; null for any other field.</summary>
+    private static RuleFieldChange? ChangeOfLongList(string field, Rule oldRule, Rule newRule)
+    {
+        var before = oldRule.Match.FirstOrDefault(condition => field == $"match.{condition.Attribute}");
+        var after = newRule.Match.FirstOrDefault(condition => field == $"match.{condition.Attribute}");
+        if (before is null || before.Kind != after?.Kind || Math.Max(before.Patterns.Count, after.Patterns.Count) <= RuleLimits.MaxPatterns)
+        {
+            return null;
+        }
+
+        return new(field, Describe(before, after), Describe(after, before));
+
+        static string Describe(Condition own, Condition other)
+        {
+            var only = string.Join(", ", own.Patterns.Except(other.Patterns, StringComparer.Ordinal));
+            return only.Length == 0 ? $"{own.Patterns.Count} patterns" : $"{own.Patterns.Count} patterns, with {only}";
+        }
     }
 
     private static string? Find(List<(string Name, string Text)> fields, string name)

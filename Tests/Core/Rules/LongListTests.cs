@@ -68,5 +68,17 @@ public sealed class LongListTests
             warnings, RuleWarnings.MistakesOf(rule).Count(text => text.EndsWith("write '**Googlebot/**'.", StringComparison.Ordinal)));
     }
 
+    [Fact]
+    public void Networks_InADifferenceAndAnExplanation_AreNotAllShown()
+    {
+        var before = LimitBy.TokenBucket("cloud", 1, "1/h") with { Match = [new("ip", [.. Networks(2_000)])] };
+        var after = before with { Match = [new("ip", [.. Networks(2_001).Skip(1)])] };
+
+        var change = Assert.Single(Assert.Single(RuleDiff.Between([before], [after]).Changed).Fields);
+
+        Assert.Equal("match.ip: 2000 patterns, with 10.0.0.0/24 → 2000 patterns, with 10.7.208.0/24", $"{change}");
+        Assert.Equal("ip 10.0.0.0/24 or 10.0.1.0/24 or 10.0.2.0/24 or one of 1997 others", $"{before.Match[0]}");
+    }
+
     private static IEnumerable<string> Networks(int count) => Enumerable.Range(0, count).Select(i => $"10.{i / 256}.{i % 256}.0/24");
 }
