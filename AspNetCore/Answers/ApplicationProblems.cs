@@ -20,6 +20,7 @@ internal static class ApplicationProblems
             context.Response.StatusCode = problem.Status!.Value;
             if (wantsPage)
             {
+                context.Features.Set(problem);
                 EndRedirectLoop(context);
                 return;
             }
@@ -31,6 +32,20 @@ internal static class ApplicationProblems
         }
 
         await ProblemJson.WriteAsync(context, problem).ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Returns the problem that was left to a status page, if the request now goes to a page for 404. Blazor's template sends every status there.
+    /// </summary>
+    public static ApiProblem? FindMisdirected(HttpContext context)
+    {
+        if (context.Response.StatusCode == StatusCodes.Status200OK || context.Features.Get<ApiProblem>() is not { } problem)
+        {
+            return null;
+        }
+
+        var page = string.Concat(context.Request.Path.ToString().Where(char.IsLetterOrDigit));
+        return page.EndsWith("notfound", StringComparison.OrdinalIgnoreCase) || page.EndsWith("404", StringComparison.Ordinal) ? problem : null;
     }
 
     /// <summary>Answers without a status page, a user and an endpoint, which would show how far the request has come.</summary>

@@ -58,6 +58,11 @@ internal sealed class ThrottleGate
     /// <summary>Asks the rules that the endpoint names. If it names none, or is not known yet, all rules that match are asked.</summary>
     public Task PassAsync(HttpContext context, RequestDelegate next)
     {
+        if (ApplicationProblems.FindMisdirected(context) is { } problem)
+        {
+            return ApplicationProblems.WriteAsync(context, problem);
+        }
+
         // The error page of a denial costs nothing. Otherwise the other limits would show whether the credentials were wrong.
         if (Logins.AreCounted && HeldResponse.IsHeld(context) && context.Features.Get<IStatusCodeReExecuteFeature>() is not null)
         {

@@ -39,13 +39,15 @@ public sealed class RefusalFormTests
     }
 
     [Theory]
-    [InlineData("text/html,*/*;q=0.8", "Page 429")]
-    [InlineData("*/*", "{")]
-    public async Task Refusal_WithStatusCodePages_IsAPageForABrowser(string accept, string start)
+    [InlineData("text/html,*/*;q=0.8", "/error/{0}", "Page 429")]
+    [InlineData("text/html,*/*;q=0.8", "/not-found", "{")]
+    [InlineData("*/*", "/error/{0}", "{")]
+    public async Task Refusal_WithStatusCodePages_IsAFittingPageForABrowser(string accept, string page, string start)
     {
         await using var app = await StartAsync(Twice("path", "/**"), app =>
         {
-            app.UseStatusCodePagesWithReExecute("/error/{0}");
+            app.UseStatusCodePagesWithReExecute(page);
+            app.MapGet("/not-found", () => "Not found");
             app.MapGet("/error/{status}", (int status) => $"Page {status}");
         });
 
