@@ -129,7 +129,7 @@ internal sealed partial class EndpointCheck(IServiceProvider services) : IStartC
         // The rules of a cluster may name the routes of other applications.
         var coverage = new RuleCoverage(endpoints, services.GetRequiredService<IOptions<ThrottleMiddlewareOptions>>().Value);
         var deadRoutes = services.GetService<IThrottle>() is { AnswersAtOnce: true } ? coverage.FindDeadRoutes(rules) : [];
-        return exempt.Concat(coverage.FindPartial(rules)).Concat(deadRoutes).Concat(ProcessedQueues.Find(rules, services));
+        return exempt.Concat(coverage.FindPartial(rules)).Concat(deadRoutes);
     }
 
     /// <summary>Whether a rule would match requests if the middleware asked it.</summary>

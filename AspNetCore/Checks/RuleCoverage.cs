@@ -1,3 +1,4 @@
+using Microsoft.AspNetCore.Components.Endpoints;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc.Controllers;
 using Microsoft.AspNetCore.Mvc.RazorPages;
@@ -54,7 +55,7 @@ internal sealed class RuleCoverage(IReadOnlyList<Endpoint> endpoints, ThrottleMi
         endpoint.Metadata.GetMetadata<ISuppressMatchingMetadata>()?.SuppressMatching != true
         && NamedRules.Of(endpoint.Metadata.GetMetadata<IThrottleMetadata>()).Contains(null);
 
-    /// <summary>An action or a page can have several routes. One delegate may serve different purposes.</summary>
+    /// <summary>An action, a page or a component can have several routes. One delegate may serve different purposes.</summary>
     private static object HandlerOf(RouteEndpoint endpoint)
     {
         if (endpoint.Metadata.GetMetadata<ControllerActionDescriptor>() is { } action)
@@ -62,7 +63,8 @@ internal sealed class RuleCoverage(IReadOnlyList<Endpoint> endpoints, ThrottleMi
             return (action.ControllerTypeInfo, action.MethodInfo);
         }
 
-        return endpoint.Metadata.GetMetadata<PageActionDescriptor>()?.RelativePath ?? (object)endpoint;
+        object? page = endpoint.Metadata.GetMetadata<PageActionDescriptor>()?.RelativePath;
+        return page ?? endpoint.Metadata.GetMetadata<ComponentTypeMetadata>()?.Type ?? (object)endpoint;
     }
 
     private static bool Serves(EndpointPath path, CompiledCondition? method) =>
@@ -81,10 +83,11 @@ internal sealed class RuleCoverage(IReadOnlyList<Endpoint> endpoints, ThrottleMi
         var ofMethod = Compile(rule, AttributeNames.Method);
         foreach (var handler in Handlers)
         {
-            // A rule may be about a value, and then need not cover the path without it.
+            // A rule may be about a value, and then need not cover the path without it. But MVC also takes that value from the query.
             var paths = handler.Where(path => Serves(path, ofMethod)).ToLookup(path => IsCovered(path, ofPath));
             var covered = paths[true].MinBy(path => path.Values);
-            var missed = paths[false].Where(path => path.Values >= covered?.Values).Select(path => $"'{path.Pattern}'").Distinct().ToList();
+            var least = covered?.Endpoint.Metadata.GetMetadata<ControllerActionDescriptor>() is { AttributeRouteInfo: null } ? 0 : covered?.Values;
+            var missed = paths[false].Where(path => path.Values >= least).Select(path => $"'{path.Pattern}'").Distinct().ToList();
             if (missed.Count > 0)
             {
                 return $"The rule '{rule.Id}' covers the endpoint '{covered!.Endpoint.DisplayName}' only in part: "

@@ -44,6 +44,9 @@ internal sealed partial class EndpointForm
     /// <summary>The optional parameter at the end of the route, if it is that of an action which does not bind it.</summary>
     public string? UnusedParameter { get; }
 
+    /// <summary>Whether <see cref="PlainPathOf"/> can differ from the path of a request.</summary>
+    public bool HasOtherPaths => _typed.Length > 0 || UnusedParameter is not null;
+
     /// <summary>Whether HEAD runs another handler than GET.</summary>
     public bool HasOwnHead { get; }
 

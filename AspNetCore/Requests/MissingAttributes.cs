@@ -116,9 +116,9 @@ internal sealed class MissingAttributes
         var isMistake = isShown || ((isProven || !_source.MayAdd(name)) && IsLikely(suspect, name));
         if ((isMistake || isProven) && suspect.TryClear() && isMistake)
         {
-            var effect = suspect.IsNamed ? "counts all requests together" : "limits none of these requests";
+            var effect = suspect.IsNamed ? "counts these requests together" : "limits none of these requests";
             var hint = similar is null ? "" : $" Did you mean '{ShownText.Of(similar)}'?";
-            warn($"The rule '{suspect.Rule}' {effect}, because no request has the attribute '{name}'; {_source.FixOf(name)}.{hint}");
+            warn($"The rule '{suspect.Rule}' {effect}, because they lack the attribute '{name}'; {_source.FixOf(name)}.{hint}");
         }
     }
 

@@ -61,7 +61,13 @@ internal sealed partial class RequestCheck
             var missing = _missing;
             if (missing?.Rules != rules)
             {
-                _missing = missing = new(rules, SourceFor(rules));
+                var source = SourceFor(rules);
+                _missing = missing = new(rules, source);
+                var joinsQueues = _options.MaxWait == TimeSpan.Zero && _services.GetRequiredService<RegisteredParts>().HasMiddleware;
+                foreach (var warning in joinsQueues ? OpenQueues.WarningsOf(rules, source) : [])
+                {
+                    _warn(warning);
+                }
             }
 
             missing.Check(attributes, context.Request.Headers, asked, _warn);

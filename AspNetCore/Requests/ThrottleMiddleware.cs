@@ -1,7 +1,9 @@
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using Throttle.Core.Rules;
+using Microsoft.Extensions.Options;
+using Throttle.AspNetCore.Endpoints;
 
 namespace Throttle.AspNetCore.Requests;
 
@@ -9,12 +11,15 @@ namespace Throttle.AspNetCore.Requests;
 /// <remarks>The builder of a pipeline does not tell what comes later, so the first request that shows the order does.</remarks>
 internal sealed partial class ThrottleMiddleware(RequestDelegate next, ThrottleGate gate, IServiceProvider services, ILogger<ThrottleMiddleware> log)
 {
+    private readonly ThrottleMiddlewareOptions _options = services.GetRequiredService<IOptions<ThrottleMiddlewareOptions>>().Value;
+    private int _missesSpellings;
     private int _isBeforeAuthentication;
     private int _isBeforeRouting;
 
     public async Task InvokeAsync(HttpContext context)
     {
         var (wasAuthenticated, wasRouted) = (IsAuthenticated(context), context.GetEndpoint() is not null);
+        var hasBase = _options.PathBases.Length > 0 && HasUntakenBase(context.Request);
         await gate.PassAsync(context, next).ConfigureAwait(false);
         if (!wasAuthenticated && IsAuthenticated(context))
         {
@@ -22,9 +27,24 @@ internal sealed partial class ThrottleMiddleware(RequestDelegate next, ThrottleG
         }
 
         // The error page of an unknown path has an endpoint, too.
-        if (!wasRouted && context.GetEndpoint() is not null && context.Response.StatusCode < StatusCodes.Status300MultipleChoices)
+        var isRoutedLater = (!wasRouted || hasBase) && context.GetEndpoint() is not null;
+        if (isRoutedLater && context.Response.StatusCode < StatusCodes.Status300MultipleChoices)
         {
-            Warn(ref _isBeforeRouting, "UseRouting", AttributeNames.Route);
+            WarnOfEndpoint(context, hasBase);
+        }
+    }
+
+    private bool HasUntakenBase(HttpRequest request) => !request.PathBase.HasValue
+        && Array.Exists(_options.PathBases, pathBase => request.Path.StartsWithSegments(pathBase, StringComparison.OrdinalIgnoreCase));
+
+    private void WarnOfEndpoint(HttpContext context, bool hasBase)
+    {
+        var method = hasBase ? "UsePathBase" : "UseRouting";
+        Warn(ref _isBeforeRouting, method, AttributeNames.Route);
+        var hasSpellings = !_options.ExactSpellings && EndpointForm.Of(context.GetEndpoint()) is { HasOtherPaths: true };
+        if (hasSpellings && IsFirstLoss(ref _missesSpellings, AttributeNames.Path))
+        {
+            LogOtherPaths(log, method);
         }
     }
 
@@ -32,13 +52,22 @@ internal sealed partial class ThrottleMiddleware(RequestDelegate next, ThrottleG
 
     private void Warn(ref int isKnown, string method, string attribute)
     {
-        // The rules of a server are not known here, so any of them may need the attribute.
-        if (Volatile.Read(ref isKnown) == 0 && Interlocked.Exchange(ref isKnown, 1) == 0
-            && RulesInForce.Of(services)?.Rules.Any(rule => RuleNames.ReadBy(rule).Contains(attribute, StringComparer.Ordinal)) != false)
+        if (IsFirstLoss(ref isKnown, attribute))
         {
             LogTooEarly(log, method, attribute);
         }
     }
+
+    /// <summary>The rules of a server are not known here, so any of them may need the attribute.</summary>
+    private bool IsFirstLoss(ref int isKnown, string attribute) =>
+        Volatile.Read(ref isKnown) == 0 && Interlocked.Exchange(ref isKnown, 1) == 0
+        && RulesInForce.Of(services)?.ReadAttributes.Contains(attribute) != false;
+
+    [LoggerMessage(
+        2,
+        LogLevel.Warning,
+        "UseThrottle runs before {Method}, so rules miss other paths of an endpoint, such as /orders/007 for /orders/7; move UseThrottle behind it")]
+    private static partial void LogOtherPaths(ILogger log, string method);
 
     [LoggerMessage(1, LogLevel.Warning, "UseThrottle runs before {Method}, so rules never see the attribute '{Attribute}'; move UseThrottle behind it")]
     private static partial void LogTooEarly(ILogger log, string method, string attribute);

@@ -18,7 +18,7 @@ internal sealed class ForwardAuthEndpoint(
     ThrottleApiOptions options,
     TrustedProxies proxies,
     UntrustedProxyLog untrusted,
-    MissingAttributeLog missing)
+    SetupLog setup)
 {
     /// <summary>The endpoint's path.</summary>
     public const string Path = "/v1/forward-auth";
@@ -36,7 +36,7 @@ internal sealed class ForwardAuthEndpoint(
             context.CheckRules(rules.Current, request);
         }
 
-        missing.Check(rules.Current, readings[0], context.Request.Headers, context.Request.QueryString.Value ?? "", query.SourceFor);
+        setup.Check(rules.Current, readings[0], context.Request.Headers, context.Request.QueryString.Value ?? "", query.SourceFor);
         var decision = await AskAsync(readings, context.RequestAborted).ConfigureAwait(false);
         var isRefusedPreflight = !decision.IsAllowed
             && query.Cors?.IsPreflight(context.Request.Headers, attributes[0].Find(AttributeNames.Method)) == true;

@@ -39,7 +39,7 @@ internal sealed class ForwardAuthFront : IFront
     public void AddServices(IServiceCollection services)
     {
         services.AddSingleton<IStartupFilter, ForwardedContentType>().AddSingleton<UntrustedProxyLog>();
-        services.TryAddSingleton<MissingAttributeLog>();
+        services.TryAddSingleton<SetupLog>();
         services.TryAddSingleton(_options.Proxies);
     }
 

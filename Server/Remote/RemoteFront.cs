@@ -14,7 +14,7 @@ internal sealed class RemoteFront : IFront
         .AddSingleton<RemoteRequests>()
         .AddSingleton<RemoteAnswers>()
         .AddSingleton<RemoteGrpc>()
-        .TryAddSingleton<MissingAttributeLog>();
+        .TryAddSingleton<SetupLog>();
 
     public void MapEndpoints(IEndpointRouteBuilder routes) => routes.MapGrpc<RemoteGrpc>(checksRules: true);
 }

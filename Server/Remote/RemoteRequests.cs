@@ -14,7 +14,7 @@ using Wire = Throttle.Remote.Protocol;
 namespace Throttle.Server.Remote;
 
 /// <summary>Reads the requests of Throttle's gRPC service. They have the same limits as those of the HTTP API.</summary>
-internal sealed class RemoteRequests(IRules rules, MissingAttributeLog missing)
+internal sealed class RemoteRequests(IRules rules, SetupLog setup)
 {
     private const int MaxMoreRules = 32;
 
@@ -54,7 +54,7 @@ internal sealed class RemoteRequests(IRules rules, MissingAttributeLog missing)
         context.CheckRules(rules.Current, asked);
         if (attributes.Ignores != IgnoredSpelling.None)
         {
-            missing.Check(rules.Current, asked, headers: null, nameof(RemoteSpellings.Middleware), _ => RemoteSpellings.Middleware);
+            setup.Check(rules.Current, asked, headers: null, nameof(RemoteSpellings.Middleware), _ => RemoteSpellings.Middleware);
         }
 
         return request.MoreRules.Count == 0 ? asked : WithMoreRules(context, asked, request.MoreRules, path);

@@ -4,7 +4,6 @@ using Microsoft.AspNetCore.HttpOverrides;
 using Microsoft.Extensions.DependencyInjection;
 using Throttle.AspNetCore.Requests;
 using Throttle.Core;
-using Throttle.Core.Queues;
 using Throttle.Core.Rules;
 using Throttle.Tests.AspNetCore.Templates;
 using static Throttle.Tests.AspNetCore.Endpoints.SiteApp;
@@ -53,13 +52,13 @@ public sealed class SetupWarningTests
 
     [Theory]
     [InlineData(
-        "x-api-key|hash", "nothing", "no request has the attribute 'x-api-key'; for a header call options.Headers.Add(\"x-api-key\")")]
+        "x-api-key|hash", "nothing", "they lack the attribute 'x-api-key'; for a header call options.Headers.Add(\"x-api-key\")")]
     [InlineData("x-api-key|hash", "header", null)]
-    [InlineData("tenant", "nothing", "The rule 'twice' limits none of these requests, because no request has the attribute 'tenant'")]
+    [InlineData("tenant", "nothing", "The rule 'twice' limits none of these requests, because they lack the attribute 'tenant'")]
     [InlineData("tenant", "code", "Did you mean 'Tenant'?")]
     [InlineData("Tenant", "code", null)]
     [InlineData("plan", "code", null)]
-    [InlineData("region", "code", "no request has the attribute 'region'")]
+    [InlineData("region", "code", "they lack the attribute 'region'")]
     [InlineData("user", "nothing", "add authentication, or set options.User")]
     [InlineData("user", "authentication", null)]
     [InlineData("user-agent", "nothing", null)]
@@ -89,7 +88,7 @@ public sealed class SetupWarningTests
         await app.AskAsync("/");
         AssertLogged(app, null);
         await app.AskAsync("/named");
-        AssertLogged(app, "The rule 'named' counts all requests together");
+        AssertLogged(app, "The rule 'named' counts these requests together");
     }
 
     [Fact]
@@ -104,7 +103,7 @@ public sealed class SetupWarningTests
     [Theory]
     [InlineData("path", "/Orders/Details", "it matches '/Orders/Details', but not '/Orders/Details/{id}'")]
     [InlineData("path", "/Orders/Details/**", null)]
-    [InlineData("path", "/Orders/Details/{id}", null)]
+    [InlineData("path", "/Orders/Details/{id}", "but not '/Orders/Details'")]
     [InlineData("path", "/Orders/Details/7", null)]
     [InlineData("path", "/Home/Index", "but not '/Home' or '/'")]
     [InlineData("path", "\\/Home/Index", null)]
@@ -138,27 +137,35 @@ public sealed class SetupWarningTests
     }
 
     [Theory]
-    [InlineData("mail", false, "The queue 'mail' has a processor, and it also limits ordinary requests")]
-    [InlineData("mail", true, null)]
-    [InlineData("pace", false, null)]
-    public async Task Queue_WithAProcessorThatAlsoTakesRequests_IsNamedAtTheStart(string id, bool onlyByName, string? warning)
+    [InlineData(false, 0, "The queue 'mail' also limits ordinary requests")]
+    [InlineData(true, 0, null)]
+    [InlineData(false, 5, null)]
+    public async Task Queue_ThatMatchesRequestsWhichCannotWait_IsNamed(bool onlyByName, int waitSeconds, string? warning)
     {
-        var queue = LimitBy.Queue(id, capacity: 10, drain: "1/s", "ip") with { OnlyByName = onlyByName };
-        await using var app = await StartAsync(queue, addServices: services => services.AddScoped<IWorkProcessor, Mailer>());
+        var queue = LimitBy.Queue("mail", capacity: 10, drain: "1/s", "ip") with { OnlyByName = onlyByName };
+        await using var app = await StartAsync(queue, configure: options => options.MaxWait = TimeSpan.FromSeconds(waitSeconds));
+
+        await app.AskAsync("/");
 
         AssertLogged(app, warning);
+    }
+
+    [Theory]
+    [InlineData("/Account/Login", "UseRouting")]
+    [InlineData("/shop/Account/Login", "UsePathBase")]
+    public async Task Middleware_TooEarlyToKnowOtherPaths_IsNamed(string path, string method)
+    {
+        await using var app = await StartAsync(
+            Twice("path", "/Account/Login"), after: app => _ = method == "UseRouting" ? app.UseRouting() : app.UsePathBase("/shop"));
+
+        await app.StatusesAsync(2, path);
+
+        AssertLogged(app, $"UseThrottle runs before {method}, so rules miss other paths");
     }
 
     private static void AssertLogged(TemplateApp app, string? warning)
     {
         Assert.True(app.Log.Lines.Count == (warning is null ? 0 : 1), string.Join('\n', app.Log.Lines));
         Assert.All(app.Log.Lines, line => Assert.Contains(warning!, line, StringComparison.Ordinal));
-    }
-
-    private sealed class Mailer : IWorkProcessor
-    {
-        public bool CanProcess(Rule rule) => rule.Id == "mail";
-
-        public ValueTask<WorkResult> ProcessAsync(WorkDelivery delivery, CancellationToken cancellationToken) => new(WorkResult.Done);
     }
 }

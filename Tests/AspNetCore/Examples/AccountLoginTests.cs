@@ -1,10 +1,14 @@
+using System.Net.Http.Headers;
+using System.Reflection;
 using System.Text;
 // snippet: logins by account
 using System.Text.Json;
 // end snippet
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Routing;
+using Microsoft.AspNetCore.Mvc;
+using Microsoft.AspNetCore.Mvc.ApplicationParts;
+using Microsoft.AspNetCore.Mvc.Controllers;
 using Microsoft.Extensions.DependencyInjection;
 using Throttle.AspNetCore.Requests;
 using Throttle.Core.Rules;
@@ -47,6 +51,35 @@ public sealed class AccountLoginTests
         Assert.Equal(400, await PostAsync(app, body));
     }
 
+    [Theory]
+    [InlineData("application/json")]
+    [InlineData("text/json")]
+    [InlineData("application/json; charset=\"utf-8\"")]
+    public async Task Logins_InAnyFormThatAControllerReads_ReachItFiveTimes(string type)
+    {
+        await using var app = await TemplateApp.StartAsync(
+            services =>
+            {
+                AddLimit(new(services));
+                services.AddControllers().ConfigureApplicationPartManager(parts => parts.FeatureProviders.Add(new LoginFeature()));
+            },
+            app =>
+            {
+                app.UseThrottle();
+                app.MapControllers();
+            });
+        var statuses = new List<int>();
+
+        for (var i = 0; i < 7; i++)
+        {
+            using var body = new StringContent("""{"email":"ada@example.com"}""", MediaTypeHeaderValue.Parse(type));
+            using var answer = await app.Client.PostAsync("/login", body);
+            statuses.Add((int)answer.StatusCode);
+        }
+
+        Assert.Equal([401, 401, 401, 401, 401, 429, 429], statuses);
+    }
+
     [Fact]
     public async Task Attributes_OfSeveralCalls_AreAwaitedOnceAndAddUp()
     {
@@ -73,19 +106,20 @@ public sealed class AccountLoginTests
             {
                 seen.Add(login.Email!.Trim().ToLowerInvariant());
                 return Results.Unauthorized();
-            });
+            }).RequireThrottle(["accounts"], keepMatching: true);
         });
 
     private static void AddLimit(Builder builder)
     {
         // snippet: logins by account
-        builder.Services.AddThrottle(LimitBy.SlidingLog("accounts", limit: 5, window: "10m", "account|trim|lower|hash"));
+        builder.Services.AddThrottle(
+            LimitBy.SlidingLog("accounts", limit: 5, window: "10m", "account|trim|lower|hash") with { OnlyByName = true });
         builder.Services.AddThrottleMiddleware(
             options => options.AttributesAsync = async http => [("account", await AccountOfAsync(http))]);
 
         static async Task<string?> AccountOfAsync(HttpContext http)
         {
-            if (http.GetEndpoint() is not RouteEndpoint { RoutePattern.RawText: "/login" } || !http.Request.HasJsonContentType())
+            if (http.GetEndpoint()?.Metadata.GetMetadata<ThrottleAttribute>()?.Rule != "accounts")
             {
                 return null;
             }
@@ -96,7 +130,7 @@ public sealed class AccountLoginTests
                 // The handler's own type reads the body as the handler will.
                 return (await http.Request.ReadFromJsonAsync<Login>(http.RequestAborted))?.Email;
             }
-            catch (JsonException)
+            catch (Exception e) when (e is JsonException or InvalidOperationException)
             {
                 return null;
             }
@@ -115,7 +149,24 @@ public sealed class AccountLoginTests
         return (int)answer.StatusCode;
     }
 
-    private sealed record Login(string? Email);
+    public sealed record Login(string? Email);
+
+    [ApiController]
+    public sealed class LoginController : ControllerBase
+    {
+        [HttpPost("/login")]
+        [Throttle("accounts", KeepMatching = true)]
+        public IActionResult Post(Login login) => login.Email is null ? BadRequest() : Unauthorized();
+    }
+
+    private sealed class LoginFeature : IApplicationFeatureProvider<ControllerFeature>
+    {
+        public void PopulateFeature(IEnumerable<ApplicationPart> parts, ControllerFeature feature)
+        {
+            feature.Controllers.Clear();
+            feature.Controllers.Add(typeof(LoginController).GetTypeInfo());
+        }
+    }
 
     private sealed record Builder(IServiceCollection Services);
 }

@@ -88,9 +88,9 @@ public sealed class SpellingTests
 
     [Theory]
     [InlineData(
-        "", "GET /api/orders", "The rule 'keys' limits none of these requests, because no request has the attribute 'x-api-key'; add header=x-api-key")]
+        "", "GET /api/orders", "The rule 'keys' limits none of these requests, because they lack the attribute 'x-api-key'; add header=x-api-key")]
     [InlineData(
-        "rule=jobs", "GET /", "The rule 'jobs' counts all requests together, because no request has the attribute 'customer'; add header=NAME:customer")]
+        "rule=jobs", "GET /", "The rule 'jobs' counts these requests together, because they lack the attribute 'customer'; add header=NAME:customer")]
     [InlineData("header=X-Api-Key", "GET /api/orders", null)]
     [InlineData("", "GET /t/acme/x", null)]
     public async Task Attribute_ThatTheQueryDoesNotProvide_IsNamedOnce(string query, string request, string? warning)
@@ -102,6 +102,18 @@ public sealed class SpellingTests
 
         var lines = log.Lines.Where(line => line.StartsWith("The rule", StringComparison.Ordinal));
         Assert.Equal(warning is null ? [] : [warning], lines.Select(line => line[..Math.Min(line.Length, warning?.Length ?? line.Length)]));
+    }
+
+    [Fact]
+    public async Task Queue_WithoutConditions_IsNamedOnce()
+    {
+        const string Queue = "{ version: 1, rules: [{ id: mail, key: [ip], limit: { algorithm: queue, capacity: 10, drain: 1/s } }] }";
+        using var log = new LoggedWarnings();
+        await using var node = await TestNode.StartAsync(Queue, addServices: services => services.AddSingleton<ILoggerProvider>(log));
+
+        await StatusesAsync(node, "", "GET /", "GET /");
+
+        Assert.Single(log.Lines, line => line.StartsWith("The queue 'mail' also limits ordinary requests", StringComparison.Ordinal));
     }
 
     private static async Task<string> StatusesAsync(TestNode node, string query, params string[] requests)

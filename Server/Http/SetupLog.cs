@@ -7,8 +7,8 @@ using Throttle.Core.Rules;
 
 namespace Throttle.Server.Http;
 
-/// <summary>Warns once of each rule that needs an attribute which a proxy, or the middleware of an application, never sends.</summary>
-internal sealed partial class MissingAttributeLog
+/// <summary>Warns once of each rule that does not fit the requests of a proxy, or of the middleware of an application.</summary>
+internal sealed partial class SetupLog
 {
     private const int MostSources = 100;
     private const int MostWarnings = 1_000;
@@ -17,7 +17,7 @@ internal sealed partial class MissingAttributeLog
     private readonly Action<string> _warn;
     private int _count;
 
-    public MissingAttributeLog(ILogger<MissingAttributeLog> log)
+    public SetupLog(ILogger<SetupLog> log)
     {
         var told = new ConcurrentDictionary<string, bool>(StringComparer.Ordinal);
         _warn = fault =>
@@ -46,7 +46,13 @@ internal sealed partial class MissingAttributeLog
                 return;
             }
 
-            _sources[name] = missing = new(rules, describe(rules));
+            var source = describe(rules);
+            _sources[name] = missing = new(rules, source);
+            var joinsQueues = request.Rule is null && request.MaxWait == TimeSpan.Zero;
+            foreach (var warning in joinsQueues ? OpenQueues.WarningsOf(rules, source) : [])
+            {
+                _warn(warning);
+            }
         }
 
         missing.Check(request.Attributes, headers, [request.Rule], _warn);
