@@ -26,6 +26,7 @@ internal sealed class ThrottleGate
     private readonly RulesInForce _rules;
     private readonly RequestCheck _check;
     private readonly DecisionLog _decisions;
+    private readonly Func<HttpContext, ValueTask<ThrottleRequest>> _requestOf;
 
     public ThrottleGate(
         IThrottle throttle,
@@ -43,6 +44,7 @@ internal sealed class ThrottleGate
         _rules = rules;
         _check = check;
         _decisions = decisions;
+        _requestOf = options.Value.AttributesAsync is null ? context => new(RequestOf(context)) : AwaitRequestAsync;
         options.Value.FindRules = () => rules.Current;
         (_throttle, _options, _parts, _log, _time) = (throttle, options.Value, parts, log, time ?? TimeProvider.System);
         (_metrics, Answers, Logins) = (new(meters, _time), new(_options, _time, decisions), new(throttle, _options.CountedStatuses));
@@ -171,7 +173,7 @@ internal sealed class ThrottleGate
     {
         try
         {
-            var request = await EndpointUser.WithUserAsync(context, RequestOfAsync).ConfigureAwait(false);
+            var request = await EndpointUser.WithUserAsync(context, _requestOf).ConfigureAwait(false);
             _check.Run(context, request.Attributes, rules);
             return await admission.AskAsync(request, rules, asked => AcquireAsync(asked, context.RequestAborted)).ConfigureAwait(false);
         }
@@ -207,9 +209,6 @@ internal sealed class ThrottleGate
         var asking = _throttle.AcquireAsync(request, cancellationToken);
         return asking.IsCompleted || _options.MaxWait == TimeSpan.Zero ? asking : _metrics.WaitAsync(asking, request.Rule);
     }
-
-    private ValueTask<ThrottleRequest> RequestOfAsync(HttpContext context) =>
-        _options.AttributesAsync is null ? new(RequestOf(context)) : AwaitRequestAsync(context);
 
     private async ValueTask<ThrottleRequest> AwaitRequestAsync(HttpContext context)
     {

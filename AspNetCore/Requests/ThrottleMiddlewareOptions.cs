@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Security.Claims;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features.Authentication;
 using Throttle.AspNetCore.Answers;
 using Throttle.Core;
 using Throttle.Core.Rules;
@@ -117,9 +118,14 @@ public sealed class ThrottleMiddlewareOptions
         | (IgnoresPathCase ? IgnoredSpelling.PathCase : IgnoredSpelling.None)
         | (IgnoresLastSlash ? IgnoredSpelling.LastSlash : IgnoredSpelling.None);
 
-    private static string? UserOf(HttpContext context) => context.User.Identity is { IsAuthenticated: true } identity
-        ? ClaimOf(context.User, ClaimTypes.NameIdentifier) ?? ClaimOf(context.User, "sub") ?? identity.Name
-        : null;
+    private static string? UserOf(HttpContext context)
+    {
+        // The property would create an anonymous user.
+        var user = context is DefaultHttpContext ? context.Features.Get<IHttpAuthenticationFeature>()?.User : context.User;
+        return user?.Identity is { IsAuthenticated: true } identity
+            ? ClaimOf(user, ClaimTypes.NameIdentifier) ?? ClaimOf(user, "sub") ?? identity.Name
+            : null;
+    }
 
     private static string? ClaimOf(ClaimsPrincipal user, string type) => user.FindFirstValue(type) is { Length: > 0 } value ? value : null;
 }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Throttle.Core.Rules.Patterns;
 
 namespace Throttle.Core.Rules.Matching;
@@ -22,7 +23,10 @@ internal readonly struct CompiledCondition
         var hasSegments = !Spelling.IsUserAgent(source.Attribute);
         var texts = source.Patterns.Distinct(StringComparer.Ordinal);
         Patterns = [.. texts.Select(text => Pattern.Parse(text, isAddress, isPath, hasSegments))];
-        _index = Patterns.Length > FewPatterns ? IndexOf(Patterns) : null;
+
+        // Each block would parse the address again.
+        var needsIndex = Patterns.Length > FewPatterns || Patterns.Count(pattern => pattern.Kind == PatternKind.Block) > 1;
+        _index = needsIndex ? IndexOf(Patterns) : null;
     }
 
     public Condition Source { get; }
@@ -52,6 +56,7 @@ internal readonly struct CompiledCondition
     }
 
     /// <summary>Whether the value of a request matches, or one of its aliases that count.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public bool IsMatch(string value, in Attributes attributes) =>
         IsMatch(value) || (attributes.MatchesAliases && IsAliasMatch(attributes));
 
@@ -62,6 +67,7 @@ internal readonly struct CompiledCondition
     /// <summary>Matches a normalized value with a long list of patterns.</summary>
     /// <param name="value">The value.</param>
     /// <param name="compared">The number of patterns that were compared one by one.</param>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     internal bool IsMatchByIndex(string value, out int compared)
     {
         var candidates = new MatchBuffer(stackalloc int[16]);

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Throttle.Core.Rules.Matching;
 
 /// <summary>A rule with compiled conditions.</summary>
@@ -46,7 +48,7 @@ internal sealed class CompiledRule
 
     public bool IsMatch(in Attributes attributes)
     {
-        foreach (var condition in Conditions)
+        foreach (ref readonly var condition in Conditions.AsSpan())
         {
             if (attributes.Find(condition.Attribute) is not { } value || !condition.IsMatch(value, attributes))
             {
@@ -62,7 +64,7 @@ internal sealed class CompiledRule
             }
         }
 
-        return _isPlain || (CanMatch && !IsExcluded(attributes) && _ofParameters?.IsMatch(_view!.Of(attributes)) != false);
+        return _isPlain || MeetsOtherDemands(attributes);
     }
 
     /// <summary>Counts the conditions and required attributes that hold before the first one that does not.</summary>
@@ -136,6 +138,11 @@ internal sealed class CompiledRule
 
     private static CompiledCondition[] Compile(IEnumerable<Condition> conditions, ConditionKind kind, IgnoredSpelling ignored) =>
         [.. conditions.Where(condition => condition.Kind == kind).Select(condition => new CompiledCondition(condition, ignored))];
+
+    /// <summary>A method of its own keeps the view's attributes off the stack of plain rules.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private bool MeetsOtherDemands(in Attributes attributes) =>
+        CanMatch && !IsExcluded(attributes) && _ofParameters?.IsMatch(_view!.Of(attributes)) != false;
 
     private bool IsExcluded(in Attributes attributes)
     {
