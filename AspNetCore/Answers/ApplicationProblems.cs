@@ -35,7 +35,8 @@ internal static class ApplicationProblems
     }
 
     /// <summary>
-    /// Returns the problem that was left to a status page, if the request now goes to a page for 404. Blazor's template sends every status there.
+    /// Returns the problem that was left to a status page, if the request now goes to a page for 404. Blazor's template sends every
+    /// status there.
     /// </summary>
     public static ApiProblem? FindMisdirected(HttpContext context)
     {
@@ -45,7 +46,8 @@ internal static class ApplicationProblems
         }
 
         var page = string.Concat(context.Request.Path.ToString().Where(char.IsLetterOrDigit));
-        return page.EndsWith("notfound", StringComparison.OrdinalIgnoreCase) || page.EndsWith("404", StringComparison.Ordinal) ? problem : null;
+        var isFor404 = page.EndsWith("notfound", StringComparison.OrdinalIgnoreCase) || page.EndsWith("404", StringComparison.Ordinal);
+        return isFor404 ? problem : null;
     }
 
     /// <summary>Answers without a status page, a user and an endpoint, which would show how far the request has come.</summary>

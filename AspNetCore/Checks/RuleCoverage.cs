@@ -86,7 +86,8 @@ internal sealed class RuleCoverage(IReadOnlyList<Endpoint> endpoints, ThrottleMi
             // A rule may be about a value, and then need not cover the path without it. But MVC also takes that value from the query.
             var paths = handler.Where(path => Serves(path, ofMethod)).ToLookup(path => IsCovered(path, ofPath));
             var covered = paths[true].MinBy(path => path.Values);
-            var least = covered?.Endpoint.Metadata.GetMetadata<ControllerActionDescriptor>() is { AttributeRouteInfo: null } ? 0 : covered?.Values;
+            var readsQuery = covered?.Endpoint.Metadata.GetMetadata<ControllerActionDescriptor>() is { AttributeRouteInfo: null };
+            var least = readsQuery ? 0 : covered?.Values;
             var missed = paths[false].Where(path => path.Values >= least).Select(path => $"'{path.Pattern}'").Distinct().ToList();
             if (missed.Count > 0)
             {

@@ -29,7 +29,9 @@ internal sealed class AnswerWriter(ThrottleMiddlewareOptions options, TimeProvid
         if (options.OnRefused is not { } answer)
         {
             var problem = ApiProblem.Refused(decision);
-            return isLockout ? ApplicationProblems.WriteAnonymouslyAsync(context, problem) : ApplicationProblems.WriteAsync(context, problem);
+            return isLockout
+                ? ApplicationProblems.WriteAnonymouslyAsync(context, problem)
+                : ApplicationProblems.WriteAsync(context, problem);
         }
 
         context.Response.StatusCode = ApiProblem.StatusOf(decision);

@@ -66,7 +66,8 @@ internal sealed partial class ThrottleMiddleware(RequestDelegate next, ThrottleG
     [LoggerMessage(
         2,
         LogLevel.Warning,
-        "UseThrottle runs before {Method}, so rules miss other paths of an endpoint, such as /orders/007 for /orders/7; move UseThrottle behind it")]
+        "UseThrottle runs before {Method}, so rules miss other paths of an endpoint, such as /orders/007 for /orders/7; "
+            + "move UseThrottle behind it")]
     private static partial void LogOtherPaths(ILogger log, string method);
 
     [LoggerMessage(1, LogLevel.Warning, "UseThrottle runs before {Method}, so rules never see the attribute '{Attribute}'; move UseThrottle behind it")]

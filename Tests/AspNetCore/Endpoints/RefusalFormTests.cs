@@ -1,7 +1,6 @@
 using System.Net;
 using System.Text.Json;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Throttle.Tests.AspNetCore.Templates;
 using static Throttle.Tests.AspNetCore.Endpoints.SiteApp;

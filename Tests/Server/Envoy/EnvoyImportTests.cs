@@ -169,8 +169,7 @@ public sealed class EnvoyImportTests
             }
 
             var (verdict, _) = await service.DecideAsync(request, default);
-            var decision =
-                await rules.TakeAsync(new(imported.Current, request.Domain, request.Descriptors[0], options), request.HitsAddend);
+            var decision = await rules.TakeAsync(new(imported.Current, request.Domain, request.Descriptors[0], options), request.HitsAddend);
             Assert.True(
                 !verdict.IsOver == decision.IsAllowed
                 && decision.Rules.Where(rule => rule.Rule.Limit is not UnlimitedSpec).Select(rule => rule.Limiter.Remaining).SequenceEqual(verdict.Statuses.Where(one => one.Limit is not null).Select(one => (long)one.Remaining)),
