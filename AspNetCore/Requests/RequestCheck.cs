@@ -1,9 +1,7 @@
-using System.Collections.Concurrent;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Throttle.Core;
 using Throttle.Core.Rules;
@@ -11,30 +9,13 @@ using Throttle.Core.Rules;
 namespace Throttle.AspNetCore.Requests;
 
 /// <summary>Warns once of each mistake in the setup that only a request shows.</summary>
-internal sealed partial class RequestCheck
+internal sealed class RequestCheck(
+    IServiceProvider services, IOptions<ThrottleMiddlewareOptions> options, RulesInForce inForce, RegisteredParts parts, SetupLog log)
 {
-    private readonly IServiceProvider _services;
-    private readonly ThrottleMiddlewareOptions _options;
-    private readonly RulesInForce _rules;
-    private readonly Action<string> _warn;
-    private volatile MissingAttributes? _missing;
+    private readonly ThrottleMiddlewareOptions _options = options.Value;
     private volatile bool _knowsProxy;
 
-    public RequestCheck(
-        IServiceProvider services, IOptions<ThrottleMiddlewareOptions> options, RulesInForce rules, ILogger<RequestCheck> log)
-    {
-        _services = services;
-        _options = options.Value;
-        _rules = rules;
-        var told = new ConcurrentDictionary<string, bool>(StringComparer.Ordinal);
-        _warn = fault =>
-        {
-            if (told.TryAdd(fault, true))
-            {
-                LogFault(log, fault);
-            }
-        };
-    }
+    private Func<RuleSet, AttributeSource> Describe => field ??= SourceFor;
 
     /// <summary>Returns the setting of the middleware that provides an attribute.</summary>
     public static string FixOf(string attribute) => attribute switch
@@ -50,7 +31,7 @@ internal sealed partial class RequestCheck
     /// <param name="asked">The rules that it asks; see <see cref="NamedRules.Of(IThrottleMetadata)"/>.</param>
     public void Run(HttpContext context, in Attributes attributes, string?[] asked)
     {
-        var rules = _rules.Current;
+        var rules = inForce.Current;
         if (!_knowsProxy && rules?.ReadAttributes.Contains(AttributeNames.Ip) != false)
         {
             CheckProxy(context, attributes);
@@ -58,24 +39,10 @@ internal sealed partial class RequestCheck
 
         if (rules is not null)
         {
-            var missing = _missing;
-            if (missing?.Rules != rules)
-            {
-                var source = SourceFor(rules);
-                _missing = missing = new(rules, source);
-                var joinsQueues = _options.MaxWait == TimeSpan.Zero && _services.GetRequiredService<RegisteredParts>().HasMiddleware;
-                foreach (var warning in joinsQueues ? OpenQueues.WarningsOf(rules, source) : [])
-                {
-                    _warn(warning);
-                }
-            }
-
-            missing.Check(attributes, context.Request.Headers, asked, _warn);
+            var joinsQueues = _options.MaxWait == TimeSpan.Zero && parts.HasMiddleware;
+            log.Watch(rules, name: "", Describe, joinsQueues)?.Check(attributes, context.Request.Headers, asked, log.Warn);
         }
     }
-
-    [LoggerMessage(1, LogLevel.Warning, "{Fault}")]
-    private static partial void LogFault(ILogger log, string fault);
 
     private void CheckProxy(HttpContext context, in Attributes attributes)
     {
@@ -95,7 +62,7 @@ internal sealed partial class RequestCheck
         if (mayBeProxy && attributes.Find(AttributeNames.Ip) == address)
         {
             _knowsProxy = true;
-            _warn($"{address} forwards requests, but is not trusted, so all its clients share one 'ip'. "
+            log.Warn($"{address} forwards requests, but is not trusted, so all its clients share one 'ip'. "
                 + $"If it is your proxy, add it to options.Proxies, as in TrustedProxies.Parse(\"{address}\")");
         }
     }
@@ -105,8 +72,8 @@ internal sealed partial class RequestCheck
         HashSet<string> names = [AttributeNames.Ip, AttributeNames.Method, AttributeNames.Path, AttributeNames.Host, AttributeNames.Route];
         names.UnionWith(LoggedHeaders.NamesFor(rules));
         names.UnionWith(_options.Headers.Select(header => header.ToLowerInvariant()));
-        names.UnionWith(_services.GetRequiredService<RegisteredParts>().HasHubFilter ? ["hub", "hub-method", "connection"] : []);
-        var hasUsers = _options.HasOwnUser || _services.GetRequiredService<IOptions<AuthenticationOptions>>().Value.Schemes.Any();
+        names.UnionWith(parts.HasHubFilter ? ["hub", "hub-method", "connection"] : []);
+        var hasUsers = _options.HasOwnUser || services.GetRequiredService<IOptions<AuthenticationOptions>>().Value.Schemes.Any();
         names.UnionWith(hasUsers ? [AttributeNames.User] : []);
         var hasCode = _options.Attributes is not null || _options.AttributesAsync is not null;
         return new(names, FixOf)
@@ -118,6 +85,6 @@ internal sealed partial class RequestCheck
     }
 
     private bool HasOtherCallers() =>
-        _services.GetService<IThrottle>() is not { AnswersAtOnce: true }
-        || AttributeUses.MayUse([typeof(IThrottle), typeof(ThrottleRequest)], _services.GetService<IHostEnvironment>()?.ApplicationName);
+        services.GetService<IThrottle>() is not { AnswersAtOnce: true }
+        || AttributeUses.MayUse([typeof(IThrottle), typeof(ThrottleRequest)], services.GetService<IHostEnvironment>()?.ApplicationName);
 }

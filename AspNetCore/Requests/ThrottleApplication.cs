@@ -46,6 +46,7 @@ public static class ThrottleApplication
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IStartupFilter, PathBases>());
         services.TryAddSingleton<RulesInForce>();
         services.TryAddSingleton<DecisionLog>();
+        services.TryAddSingleton<SetupLog>();
         services.TryAddSingleton<RequestCheck>();
         return services;
     }

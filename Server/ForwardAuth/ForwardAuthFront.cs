@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Throttle.AspNetCore.Requests;
 using Throttle.Server.Hosting;
 using Throttle.Server.Http;
 

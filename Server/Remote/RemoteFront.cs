@@ -2,8 +2,8 @@ using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Throttle.Server.Grpc;
+using Throttle.AspNetCore.Requests;
 using Throttle.Server.Hosting;
-using Throttle.Server.Http;
 
 namespace Throttle.Server.Remote;
 

@@ -3,6 +3,7 @@ using System.Text;
 using Google.Protobuf.Collections;
 using Google.Protobuf.WellKnownTypes;
 using Microsoft.AspNetCore.Http;
+using Throttle.AspNetCore.Requests;
 using Throttle.Core;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
