@@ -204,7 +204,7 @@ public readonly struct Attributes : IReadOnlyCollection<(string Name, string Val
         return new Attributes(all, Count, this) { Spellings = flags };
     }
 
-    /// <summary>Returns the request as an application reads it that ignores some of its <see cref="Spellings"/>.</summary>
+    /// <summary>Returns the reading of an application that ignores some of the <see cref="Spellings"/>.</summary>
     internal Attributes AsReading(OtherSpellings ignored)
     {
         var ofPath = ignored.HasFlag(OtherSpellings.PathCase) ? IgnoredSpelling.PathCase : IgnoredSpelling.None;

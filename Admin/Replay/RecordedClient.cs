@@ -8,8 +8,6 @@ namespace Throttle.Server.Replay;
 /// <param name="given">The proxies that the user has named; null to trust all private addresses.</param>
 internal sealed class RecordedClient(TrustedProxies? given)
 {
-    private static readonly TrustedProxies Private = TrustedProxies.Private;
-
     private string? _peer;
     private IPAddress? _peerAddress;
 
@@ -21,7 +19,7 @@ internal sealed class RecordedClient(TrustedProxies? given)
     private List<(LogField Field, string Value)>? _otherHeaders;
 
     /// <summary>Whether a text is an address outside the private networks.</summary>
-    public static bool IsPublic(string entry) => AddressList.AddressOf(entry) is { } address && !Private.IsTrusted(address);
+    public static bool IsPublic(string entry) => AddressList.AddressOf(entry) is { } address && !TrustedProxies.Private.IsTrusted(address);
 
     /// <summary>Adds the field with the caller: an address, a name that the server looked up, or a list that ends with one. The first field counts.</summary>
     /// <param name="value">The field.</param>
@@ -93,7 +91,7 @@ internal sealed class RecordedClient(TrustedProxies? given)
             return peer;
         }
 
-        var client = (given ?? Private).ClientOf(nearest, new HeaderDictionary { ["X-Forwarded-For"] = string.Join(',', before) });
+        var client = (given ?? TrustedProxies.Private).ClientOf(nearest, new HeaderDictionary { ["X-Forwarded-For"] = string.Join(',', before) });
         doubt = MayBeProxy(client, chain) ? Describe(client.ToString(), chain) : DoubtInOtherHeaders(client, chain);
         return client.ToString();
     }
@@ -110,9 +108,9 @@ internal sealed class RecordedClient(TrustedProxies? given)
     {
         // A server that has replaced its caller by the client has the client in the list, too. Entries after that one are no better choice.
         var before = chain[..Array.FindIndex(chain, entry => client.Equals(AddressList.AddressOf(entry)))];
-        return (given ?? Private).IsTrusted(client)
+        return (given ?? TrustedProxies.Private).IsTrusted(client)
             ? before.Length > 0
-            : (given is null || Private.IsTrusted(client)) && Array.Exists(before, IsPublic);
+            : (given is null || TrustedProxies.Private.IsTrusted(client)) && Array.Exists(before, IsPublic);
     }
 
     private bool IsPeer(string entry) => _peerAddress is not null && _peerAddress.Equals(AddressList.AddressOf(entry));
@@ -125,7 +123,7 @@ internal sealed class RecordedClient(TrustedProxies? given)
         // A public caller may be a CDN, until the user has named the proxies.
         var other = AddressList.SplitFields(value).Select(AddressList.AddressOf)
             .Except([null, _lastPeer, .. chain.Select(AddressList.AddressOf)]).FirstOrDefault();
-        if (other is null || !((given ?? Private).IsTrusted(client) || (given is null && !Private.IsTrusted(other))))
+        if (other is null || !((given ?? TrustedProxies.Private).IsTrusted(client) || (given is null && !TrustedProxies.Private.IsTrusted(other))))
         {
             return null;
         }
@@ -137,7 +135,7 @@ internal sealed class RecordedClient(TrustedProxies? given)
     }
 
     private string? DoubtInUnnamedFields(IPAddress peer) =>
-        _unnamedFields is [_, ..] && (given ?? Private).IsTrusted(peer) && Array.Find(AddressList.SplitFields(_unnamedFields), MayBeClient) is { } other
+        _unnamedFields is [_, ..] && (given ?? TrustedProxies.Private).IsTrusted(peer) && Array.Find(AddressList.SplitFields(_unnamedFields), MayBeClient) is { } other
             ? $"counts for {peer}, but has {other} in an unknown field. "
                 + "Name that field $http_x_forwarded_for in a pattern for --format, or use --trusted-proxies none."
             : null;

@@ -12,7 +12,7 @@ public sealed record RequestForm
     /// <summary>The differences in spelling that it ignores.</summary>
     public IgnoredSpelling Ignored { get; init; } = IgnoredSpelling.Names;
 
-    /// <summary>The differences in spelling of which it is unknown whether it ignores them.</summary>
+    /// <summary>The differences in spelling that it may or may not ignore.</summary>
     internal OtherSpellings Spellings { get; init; } = OtherSpellings.All;
 
     /// <summary>The proxies in front of it; null if the user has not named them.</summary>

@@ -22,7 +22,7 @@ public static class AttributeNames
     /// <summary>The authenticated user.</summary>
     public const string User = "user";
 
-    /// <summary>The pattern of the route that was found, such as <c>/files/{name}</c>.</summary>
+    /// <summary>The pattern of the route, such as <c>/files/{name}</c>. For an MVC action, it has the action's own names.</summary>
     public const string Route = "route";
 
     /// <summary>The scheme that the client used, http or https; of forward auth only.</summary>

@@ -6,8 +6,8 @@ using Throttle.Core.Rules.Matching;
 
 namespace Throttle.AspNetCore.Requests;
 
-/// <summary>Finds the rules of a set that would limit a request, if only the requests of its source had an attribute.</summary>
-/// <remarks>A rule may be meant for other callers. So it takes a sign that it is meant for these requests, such as a path.</remarks>
+/// <summary>Finds the rules that need an attribute which the requests of a source never have.</summary>
+/// <remarks>A rule may be meant for other callers. So it is reported only with a further sign, such as a matching path.</remarks>
 internal sealed class MissingAttributes
 {
     // Code may add an attribute to some requests only.
@@ -40,7 +40,7 @@ internal sealed class MissingAttributes
 
     public RuleSet Rules { get; }
 
-    /// <summary>Tells of each rule that a request shows to lack an attribute, once.</summary>
+    /// <summary>Checks a request, and reports each such rule once.</summary>
     /// <param name="request">The request's attributes.</param>
     /// <param name="headers">Its headers; null if they are unknown.</param>
     /// <param name="asked">The rules that it asks. Null stands for all that match.</param>
@@ -114,7 +114,13 @@ internal sealed class MissingAttributes
         var similar = Nearest.Of(name, request.Select(attribute => attribute.Name).Concat(_source.Names));
         var isShown = headers?.ContainsKey(name) == true || IsMisspelled(name, similar);
         var isMistake = isShown || ((isProven || !_source.MayAdd(name)) && IsLikely(suspect, name));
-        if ((isMistake || isProven) && suspect.TryClear() && isMistake)
+        if (!isMistake && !isProven)
+        {
+            return;
+        }
+
+        var isFirst = suspect.TryClear();
+        if (isFirst && isMistake)
         {
             var effect = suspect.IsNamed ? "counts these requests together" : "limits none of these requests";
             var hint = similar is null ? "" : $" Did you mean '{ShownText.Of(similar)}'?";

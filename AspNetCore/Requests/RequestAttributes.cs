@@ -36,7 +36,7 @@ public static class RequestAttributes
         }
     }
 
-    /// <summary>Those of a request, behind some that replace all others of their names.</summary>
+    /// <summary>Returns the attributes of a request. Those in <paramref name="first"/> replace others of the same name.</summary>
     internal static Attributes Of(
         HttpContext context, ThrottleMiddlewareOptions options, ReadOnlySpan<(string Name, string Value)> first, bool hasOwn = true)
     {

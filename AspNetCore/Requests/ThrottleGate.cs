@@ -47,7 +47,9 @@ internal sealed class ThrottleGate
         _requestOf = options.Value.AttributesAsync is null ? context => new(RequestOf(context)) : AwaitRequestAsync;
         options.Value.FindRules = () => rules.Current;
         (_throttle, _options, _parts, _log, _time) = (throttle, options.Value, parts, log, time ?? TimeProvider.System);
-        (_metrics, Answers, Logins) = (new(meters, _time), new(_options, _time, decisions), new(throttle, _options.CountedStatuses));
+        _metrics = new(meters, _time);
+        Answers = new(_options, _time, decisions);
+        Logins = new(throttle, _options.CountedStatuses);
 
         // Without the scope refund, a server takes back only whole decisions.
         _askedApart = IRemoteThrottle.IsRemote(throttle) ? _options.CountedStatuses.Keys : null;

@@ -14,8 +14,10 @@ internal sealed class RuleGate(ClusterFormat format)
         var faults = new List<RuleFault>();
         foreach (var (index, rule) in set.Rules.Index())
         {
-            if (NewFeatureOf(rule) is var (field, feature) && !format.Has(ClusterFormat.HashesAndLongLists))
+            var found = NewFeatureOf(rule);
+            if (found is not null && !format.Has(ClusterFormat.HashesAndLongLists))
             {
+                var (field, feature) = found.Value;
                 faults.Add(new(
                     $"rules[{index}].{field}",
                     $"Rule '{rule.Id}': {feature} needs version 0.5.0 or later on every silo; finish the upgrade first."));

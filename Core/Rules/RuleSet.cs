@@ -64,7 +64,7 @@ public sealed partial class RuleSet
     /// <summary>Whether any rule has an <see cref="Rule.Overflow"/>.</summary>
     internal bool HasOverflow { get; }
 
-    /// <summary>What the conditions test.</summary>
+    /// <summary>The attributes and spellings that the conditions test.</summary>
     internal TestedSpellings Tested => field ??= new(Rules);
 
     /// <summary>The names of all attributes that a rule reads.</summary>

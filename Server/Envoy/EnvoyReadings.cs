@@ -51,7 +51,7 @@ internal readonly struct EnvoyReadings
         return verdict with { Statuses = statuses };
     }
 
-    /// <summary>Returns one spelling for each limit, first for that of the descriptor itself. One without a limit has no key.</summary>
+    /// <summary>Returns one spelling for each limit, starting with the descriptor's own. An unlimited spelling has no key.</summary>
     private static IEnumerable<(EnvoyDescriptor Descriptor, string? BucketKey)> OncePerLimit(
         EnvoyConfig config, string domain, EnvoyDescriptor descriptor, OtherSpellings spellings)
     {

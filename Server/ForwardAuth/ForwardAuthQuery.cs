@@ -36,7 +36,7 @@ internal sealed class ForwardAuthQuery
     /// </summary>
     public IgnoredSpelling Ignored { get; private set; } = IgnoredSpelling.Names;
 
-    /// <summary>The differences in spelling of which the query does not say whether the application ignores them.</summary>
+    /// <summary>The differences in spelling that the query leaves open. The application may or may not ignore them.</summary>
     public OtherSpellings Spellings => _isExact ? OtherSpellings.None : OtherSpellings.All & ~_stated;
 
     /// <summary>The headers in which the proxy describes the client.</summary>
