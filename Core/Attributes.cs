@@ -183,6 +183,20 @@ public readonly struct Attributes : IReadOnlyCollection<(string Name, string Val
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
+    /// <summary>Returns the first alias of an attribute; null if it has none.</summary>
+    internal string? FindAlias(string name)
+    {
+        foreach (var alias in Aliases)
+        {
+            if (alias.Name == name)
+            {
+                return alias.Value;
+            }
+        }
+
+        return null;
+    }
+
     /// <summary>Returns these attributes for rules that also count other spellings.</summary>
     /// <param name="spellings">The differences that may not matter.</param>
     /// <param name="aliases">Replaces <see cref="Aliases"/>. Each has the name of one of the attributes.</param>

@@ -6,9 +6,11 @@ using Throttle.Core.Rules;
 
 namespace Throttle.AspNetCore.Requests;
 
-/// <summary>Finds the other paths, methods and routes by which a request would reach its handler in this application.</summary>
+/// <summary>Finds the other paths, methods, routes and credentials by which a request would reach its handler in this application.</summary>
 internal static class RequestAliases
 {
+    private const string Credentials = "authorization";
+
     /// <summary>Returns the attributes with their <see cref="Attributes.Aliases"/>.</summary>
     /// <param name="attributes">The attributes of the request.</param>
     /// <param name="request">The request.</param>
@@ -23,24 +25,36 @@ internal static class RequestAliases
         if (!IsOwn(attributes, AttributeNames.Path, ownCount))
         {
             var path = attributes.Find(AttributeNames.Path)!;
-            AddPaths(ref aliases, request, path, form, options);
+            spellings = AddPaths(ref aliases, request, path, form, options);
             var mayHaveParameters = !options.ExactSpellings && path.Contains(';', StringComparison.Ordinal) && form?.MayForward != false;
-            spellings = mayHaveParameters ? OtherSpellings.Parameters : OtherSpellings.None;
+            spellings |= mayHaveParameters ? OtherSpellings.Parameters : OtherSpellings.None;
         }
 
-        var runsGet = attributes.Find(AttributeNames.Method) == HttpMethods.Head && form?.HasOwnHead != true;
-        if (runsGet && !options.ExactSpellings)
+        if (!options.ExactSpellings)
         {
-            (aliases ??= []).Add((AttributeNames.Method, HttpMethods.Get));
-        }
-
-        if (form is not null && form.Route != form.Pattern && attributes.Find(AttributeNames.Route) == form.Route)
-        {
-            (aliases ??= []).Add((AttributeNames.Route, form.Pattern!));
+            AddOthers(ref aliases, attributes, form);
         }
 
         var isPlain = aliases is null && spellings == OtherSpellings.None;
         return isPlain ? attributes : attributes.WithSpellings(spellings, CollectionsMarshal.AsSpan(aliases));
+    }
+
+    private static void AddOthers(ref List<(string Name, string Value)>? aliases, in Attributes attributes, EndpointForm? form)
+    {
+        if (attributes.Find(AttributeNames.Method) == HttpMethods.Head && form?.HasOwnHead != true)
+        {
+            (aliases ??= []).Add((AttributeNames.Method, HttpMethods.Get));
+        }
+
+        if (form is not null && form.Route != form.Pattern && attributes.Find(AttributeNames.Route) == form.Pattern)
+        {
+            (aliases ??= []).Add((AttributeNames.Route, form.Route!));
+        }
+
+        if (attributes.Find(Credentials) is { } written && AuthScheme.FindAlias(written) is { } normal)
+        {
+            (aliases ??= []).Add((Credentials, normal));
+        }
     }
 
     private static bool IsOwn(in Attributes attributes, string name, int ownCount)
@@ -57,7 +71,8 @@ internal static class RequestAliases
     }
 
     /// <summary>The first alias is the path for keys. It has the client's case, which the parameters of a pattern keep.</summary>
-    private static void AddPaths(
+    /// <returns><see cref="OtherSpellings.FixedBase"/> if that path has the prefix of <c>UsePathBase</c>.</returns>
+    private static OtherSpellings AddPaths(
         ref List<(string Name, string Value)>? aliases,
         HttpRequest request,
         string path,
@@ -68,21 +83,47 @@ internal static class RequestAliases
         var hasBases = !options.ExactSpellings && (request.PathBase.HasValue || options.PathBases.Length > 0);
         if (plain.Value == path && !hasBases)
         {
-            return;
+            return OtherSpellings.None;
         }
 
         aliases ??= [];
-        AddPath(aliases, request.PathBase.Add(plain));
-        if (!hasBases)
+        var bases = options.PathBases;
+        var hasFixedBase = hasBases && bases.Length > 0 && (!request.PathBase.HasValue || bases.Contains(request.PathBase));
+        if (hasFixedBase)
         {
-            return;
+            AddWithFirstBase(aliases, request, plain, bases);
         }
 
-        AddBases(aliases, request, plain, options.PathBases);
-        if (plain.Value != request.Path.Value)
+        AddPath(aliases, request.PathBase.Add(plain));
+        if (hasBases)
         {
-            AddBases(aliases, request, request.Path, options.PathBases);
+            AddBases(aliases, request, plain, bases);
         }
+
+        if (hasBases && plain.Value != request.Path.Value)
+        {
+            AddBases(aliases, request, request.Path, bases);
+        }
+
+        return hasFixedBase ? OtherSpellings.FixedBase : OtherSpellings.None;
+    }
+
+    /// <summary>Adds the path with the first base, and then without any. Requests with and without a base get the same two.</summary>
+    private static void AddWithFirstBase(List<(string Name, string Value)> aliases, HttpRequest request, PathString path, PathString[] bases)
+    {
+        var bare = path;
+        foreach (var pathBase in request.PathBase.HasValue ? [] : bases)
+        {
+            // The path still has its base if UsePathBase comes later.
+            if (path.StartsWithSegments(pathBase, StringComparison.OrdinalIgnoreCase, out var rest))
+            {
+                bare = rest;
+                break;
+            }
+        }
+
+        AddPath(aliases, bases[0].Add(bare));
+        AddPath(aliases, bare);
     }
 
     private static void AddBases(List<(string Name, string Value)> aliases, HttpRequest request, PathString path, PathString[] bases)

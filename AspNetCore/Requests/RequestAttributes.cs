@@ -9,8 +9,6 @@ namespace Throttle.AspNetCore.Requests;
 /// <summary>Makes attributes of requests.</summary>
 public static class RequestAttributes
 {
-    private static readonly KeyPart Credentials = new("authorization");
-
     /// <summary>Those of a request. They include those of <c>AttributesAsync</c> only after the middleware has awaited them.</summary>
     /// <exception cref="BadHttpRequestException">A value is longer than <see cref="AttributeNames.MaxValueLength"/>.</exception>
     public static Attributes Of(HttpContext context, ThrottleMiddlewareOptions options) => Of(context, options, first: [], hasOwn: true);
@@ -56,7 +54,7 @@ public static class RequestAttributes
         all.Add((AttributeNames.Path, NormalForm.PathOf(request.PathBase.Add(request.Path))));
         Add(all, AttributeNames.Host, HostOf(request));
         Add(all, AttributeNames.User, hasOwn ? options.User(context) : null);
-        Add(all, AttributeNames.Route, options.ExactSpellings ? form?.Pattern : form?.Route);
+        Add(all, AttributeNames.Route, form?.Pattern);
         foreach (var header in options.Headers)
         {
             AddHeader(all, request.Headers, header, header.ToLowerInvariant());
@@ -95,9 +93,7 @@ public static class RequestAttributes
     {
         if (headers.TryGetValue(header, out var value))
         {
-            // A key knows the scheme of credentials by the attribute's name, which forward auth can change.
-            var isRenamed = header.Equals("Authorization", StringComparison.OrdinalIgnoreCase) && name != Credentials.Attribute;
-            all.Add((name, isRenamed ? Credentials.Normalize(value.ToString()) : value.ToString()));
+            all.Add((name, value.ToString()));
         }
     }
 

@@ -18,18 +18,27 @@ internal static class RequestReader
         AttributesBuilder.Create(CollectionsMarshal.AsSpan(all)).Ignoring(ignored).BoundInKeys();
 
     /// <summary>Lets a request to an unknown backend count under other spellings. The alias of the method HEAD is GET.</summary>
-    public static Attributes ForAnyBackend(in Attributes attributes, OtherSpellings spellings)
+    /// <param name="attributes">The attributes of the request.</param>
+    /// <param name="spellings">The differences that the backend may ignore.</param>
+    /// <param name="credentials">A further attribute that holds the header <c>Authorization</c>; null for none.</param>
+    public static Attributes ForAnyBackend(in Attributes attributes, OtherSpellings spellings, string? credentials = null)
     {
+        List<(string Name, string Value)>? aliases = null;
         for (var i = 0; i < attributes.Count && spellings.HasFlag(OtherSpellings.Aliases); i++)
         {
             var (name, value) = attributes[i];
             if (value == HttpMethods.Head && Spelling.IsMethod(name))
             {
-                return attributes.WithSpellings(spellings, [(name, HttpMethods.Get)]);
+                (aliases ??= []).Add((name, HttpMethods.Get));
+            }
+            else if ((name == credentials || AuthScheme.IsIn(name)) && AuthScheme.FindAlias(value) is { } normal)
+            {
+                (aliases ??= []).Add((name, normal));
+                spellings |= name == credentials ? OtherSpellings.RenamedCredentials : OtherSpellings.None;
             }
         }
 
-        return attributes.WithSpellings(spellings);
+        return attributes.WithSpellings(spellings, CollectionsMarshal.AsSpan(aliases));
     }
 
     /// <summary>Returns the number of ways in which applications read a value. Only an ambiguous path has more than one.</summary>

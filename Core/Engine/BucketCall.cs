@@ -39,6 +39,9 @@ public readonly record struct BucketCall(RuleSet Set, int Index, string Key, lon
     /// <summary>Whether the call goes to a balance or a quota that rests because its rule is removed, or has no such buckets at the moment.</summary>
     internal bool IsToResting => Index < 0;
 
+    /// <summary>The key in the request's own spelling, if its bucket may be in use; see <see cref="WrittenKeys"/>. Usually null.</summary>
+    internal string? WrittenKey { get; init; }
+
     /// <summary>Whether another rule pays if this one lacks the permits.</summary>
     internal bool MayOverflow => Rule is { Overflow: not null, Mode: RuleMode.Enforce };
 

@@ -23,6 +23,10 @@ internal static class OverflowAnswers
     public static BucketRequests WithShadows(BucketRequests enforced, BucketRequests all) =>
         Join(enforced, EntriesOf(all).Where(entry => ShadowRules.IsShadow(entry.Call)));
 
+    /// <summary>Adds the calls of a request that have failed before any bucket was asked; null for none.</summary>
+    public static BucketRequests WithFailed(BucketRequests shown, BucketRequests? failed) =>
+        failed is null ? shown : Join(shown, EntriesOf(failed));
+
     /// <summary>Names the payers in a decision. Only one rule of each chain can be decisive.</summary>
     /// <param name="plain">The decision of all shown answers.</param>
     /// <param name="shown">These answers.</param>

@@ -8,7 +8,9 @@ namespace Throttle.Core.Engine;
 /// <summary>Checks a request, and finds its buckets: one for each matching rule, with the limit that the key has there.</summary>
 internal sealed class RequestMatcher(KeyOverrides overrides, MonotonicClock clock, bool refusesUnmatched)
 {
-    /// <summary>Returns the calls to all buckets of a request.</summary>
+    public KeySpellings Spellings { get; } = new(overrides, clock);
+
+    /// <summary>Returns the calls to all buckets of a request. <see cref="WrittenKeys"/> may still have to choose their keys.</summary>
     /// <param name="set">The rules.</param>
     /// <param name="request">The request.</param>
     /// <param name="isFree">Whether to ask for no permits, so that the request need not have the attributes of its cost.</param>
@@ -51,14 +53,14 @@ internal sealed class RequestMatcher(KeyOverrides overrides, MonotonicClock cloc
 
     /// <summary>Returns the call to the overflow of a rule; null if there is none, or if that rule cannot price the request.</summary>
     public BucketCall? OverflowOf(in BucketCall call, in ThrottleRequest request) =>
-        TargetAt(call.Set, call.Set.OverflowOf(call.Index), AsSeenBy(call.Set, call.Index, PartWith(call, request)));
+        TargetAt(call, call.Set.OverflowOf(call.Index), PartWith(call, request));
 
     /// <summary>Returns the call to a present or former target; null if it is removed, has another key, or lacks a price.</summary>
     public BucketCall? TargetOf(in BucketCall head, string bucketsId, in ThrottleRequest request)
     {
         var index = head.Set.IndexOfBuckets(bucketsId);
         var hasSameKey = index >= 0 && head.Set.Rules[index].Key == head.Rule.Key;
-        return hasSameKey ? TargetAt(head.Set, index, AsSeenBy(head.Set, head.Index, request)) : null;
+        return hasSameKey ? TargetAt(head, index, request) : null;
     }
 
     private static bool LacksRuleInOneReading(RuleSet set, in ThrottleRequest request) =>
@@ -93,10 +95,10 @@ internal sealed class RequestMatcher(KeyOverrides overrides, MonotonicClock cloc
             ? request
             : Array.Find(request.Split(), part => Array.Exists(Match(call.Set, part, isFree: true), LeadsToCall));
 
-        bool LeadsToCall(BucketCall head) => head.Key == call.Key && OverflowChains.SharePayer(head, call);
+        bool LeadsToCall(BucketCall head) => (head.Key == call.Key || head.WrittenKey == call.Key) && OverflowChains.SharePayer(head, call);
     }
 
-    private BucketCall? TargetAt(RuleSet set, int index, in ThrottleRequest request)
+    private BucketCall? TargetAt(in BucketCall head, int index, in ThrottleRequest request)
     {
         if (index < 0)
         {
@@ -105,8 +107,9 @@ internal sealed class RequestMatcher(KeyOverrides overrides, MonotonicClock cloc
 
         try
         {
-            CreateCall(set, index, request, isFree: false, out var target);
-            return target;
+            var seen = AsSeenBy(head.Set, index, AsSeenBy(head.Set, head.Index, request));
+            CreatePlainCall(head.Set, index, seen, isFree: false, out var target);
+            return target.Key == head.Key ? target : Spellings.WithKey(target, head.Key);
         }
         catch (ArgumentException)
         {
@@ -153,7 +156,7 @@ internal sealed class RequestMatcher(KeyOverrides overrides, MonotonicClock cloc
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private void CreateCall(RuleSet set, int index, in ThrottleRequest request, bool isFree, out BucketCall call)
     {
-        if (set.HasView(index))
+        if (set.HasView(index, request.Attributes))
         {
             CreateCallByView(set, index, request, isFree, out call);
         }
@@ -164,8 +167,15 @@ internal sealed class RequestMatcher(KeyOverrides overrides, MonotonicClock cloc
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private void CreateCallByView(RuleSet set, int index, in ThrottleRequest request, bool isFree, out BucketCall call) =>
-        CreatePlainCall(set, index, AsSeenBy(set, index, request), isFree, out call);
+    private void CreateCallByView(RuleSet set, int index, in ThrottleRequest request, bool isFree, out BucketCall call)
+    {
+        var seen = AsSeenBy(set, index, request);
+        CreatePlainCall(set, index, seen, isFree, out call);
+        if (request.Key is null)
+        {
+            call = Spellings.Choose(call, request.Attributes, seen.Attributes);
+        }
+    }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private void CreatePlainCall(RuleSet set, int index, in ThrottleRequest request, bool isFree, out BucketCall call)

@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 namespace Throttle.Core.Engine;
 
 /// <content>
-/// Answers several requests. Those without an id, a wait or an overflow are sent together; the others are answered one by one.
+/// Answers several requests. Those that need only one call to each bucket are sent together; the others are answered one by one.
 /// </content>
 public sealed partial class ThrottleEngine
 {
@@ -71,7 +71,8 @@ public sealed partial class ThrottleEngine
         Dictionary<(int, string), string?>? plans = null;
         foreach (var (place, calls) in DecideFirstDirectly(requests, places, decisions))
         {
-            var isPlain = (IsPlain(requests[place]) && !OverflowChains.AreNeeded(calls)) || calls.Length == 0;
+            var needsMore = OverflowChains.AreNeeded(calls) || WrittenKeys.AreOpen(calls);
+            var isPlain = (IsPlain(requests[place]) && !needsMore) || calls.Length == 0;
             if (isPlain ? ChangesPlan(calls, ref plans) : together.Exists(earlier => Share(earlier.Calls, calls)))
             {
                 await StartTogetherAsync().ConfigureAwait(false);

@@ -186,14 +186,17 @@ public sealed partial class ThrottleEngine
         var validAt = at?.UtcTicks ?? _clock.Now;
         var receipt = id is { IsOfRefund: true } ? RequestNote.ReceiptId("refund", id.Text) : default;
         var requestId = id is null ? default : RequestNote.IdOf(id.Text);
-        var heads = new List<RefundPart>();
-        foreach (var call in _matcher.Match(_rules.Current, request))
+        RefundPart PartOf(BucketCall call) =>
+            new(call, new(new(call.Permits, validAt), receipt, RequestNote.NextCall()) { Request = requestId, IsDated = at is not null });
+
+        var chosen = await _writtenKeys.MatchAsync(request, isFree: false, cancellationToken).ConfigureAwait(false);
+        if (chosen.Failed is { } failed)
         {
-            var op = new RefundOp(new(call.Permits, validAt), receipt, RequestNote.NextCall()) { Request = requestId };
-            heads.Add(new(call, op with { IsDated = at is not null }));
+            // No bucket pays, so the caller can send the whole refund again.
+            return [.. failed.Calls.Zip(failed.Answers, (call, answer) => PartOf(call) with { Error = answer.Error })];
         }
 
-        var parts = await _overflowRefunds.FindAsync(request, heads, cancellationToken).ConfigureAwait(false);
+        var parts = await _overflowRefunds.FindAsync(request, [.. chosen.Calls.Select(PartOf)], cancellationToken).ConfigureAwait(false);
 
         // Rules can share a target.
         return

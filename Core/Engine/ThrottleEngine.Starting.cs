@@ -20,18 +20,24 @@ public sealed partial class ThrottleEngine : ICallSpacing, IClockedThrottle
     }
 
     /// <inheritdoc/>
-    public ValueTask<StartDecision> StartAsync(
-        ThrottleRequest request, DateTimeOffset at, CancellationToken cancellationToken = default) =>
-        StartAsync(Granted(request, at), cancellationToken);
+    public async ValueTask<StartDecision> StartAsync(
+        ThrottleRequest request, DateTimeOffset at, CancellationToken cancellationToken = default)
+    {
+        var granted = await FindGrantedAsync(request, at, cancellationToken).ConfigureAwait(false);
+        return await StartAsync(granted, cancellationToken).ConfigureAwait(false);
+    }
 
     /// <inheritdoc/>
     public ValueTask<bool> ReportStartedAsync(Decision decision, TimeSpan ago, CancellationToken cancellationToken = default) =>
         ReportStartedAsync(Granted(decision), ago, cancellationToken);
 
     /// <inheritdoc/>
-    public ValueTask<bool> ReportStartedAsync(
-        ThrottleRequest request, DateTimeOffset at, TimeSpan ago, CancellationToken cancellationToken = default) =>
-        ReportStartedAsync(Granted(request, at), ago, cancellationToken);
+    public async ValueTask<bool> ReportStartedAsync(
+        ThrottleRequest request, DateTimeOffset at, TimeSpan ago, CancellationToken cancellationToken = default)
+    {
+        var granted = await FindGrantedAsync(request, at, cancellationToken).ConfigureAwait(false);
+        return await ReportStartedAsync(granted, ago, cancellationToken).ConfigureAwait(false);
+    }
 
     /// <summary>Returns the grants of a decision.</summary>
     private List<CallGrant> Granted(Decision decision)
@@ -58,10 +64,12 @@ public sealed partial class ThrottleEngine : ICallSpacing, IClockedThrottle
         return granted;
     }
 
-    private List<CallGrant> Granted(in ThrottleRequest request, DateTimeOffset at)
+    /// <summary>Returns the grants that a request got at an instant. A start takes no permits, so an unknown key may be guessed.</summary>
+    private async ValueTask<List<CallGrant>> FindGrantedAsync(ThrottleRequest request, DateTimeOffset at, CancellationToken cancellationToken)
     {
         var grant = new Grant(1, at.UtcTicks);
-        return [.. _matcher.Match(_rules.Current, request).Select(call => new CallGrant(call, grant, 0))];
+        var chosen = await _writtenKeys.MatchAsync(request, isFree: false, cancellationToken).ConfigureAwait(false);
+        return [.. chosen.Calls.Concat(chosen.Failed?.Calls ?? []).Select(call => new CallGrant(call, grant, 0))];
     }
 
     private static bool IsSpaced(CallGrant granted) => granted.Call.Rule is { Mode: RuleMode.Enforce, Limit: SpacingSpec };

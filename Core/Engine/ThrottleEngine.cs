@@ -23,6 +23,7 @@ public sealed partial class ThrottleEngine : IThrottle
     private readonly ThrottleInstruments _instruments;
     private readonly DecisionMonitor? _monitor;
     private readonly RequestMatcher _matcher;
+    private readonly WrittenKeys _writtenKeys;
     private readonly Blocks _blocks;
     private readonly Enforcement _enforcement;
     private readonly DecisionMaker _decisions;
@@ -54,6 +55,7 @@ public sealed partial class ThrottleEngine : IThrottle
         var watch = new UnmatchedWatch(unmatched, onUnmatched, clock);
         (_rules, _buckets, _clock, _instruments, _monitor) = (rules, buckets, clock, instruments, instruments.Usage.Monitor);
         _matcher = new(rules.Overrides, clock, watch.Refuses);
+        _writtenKeys = new(rules, buckets, _matcher);
         _decisions = new(clock, instruments, rules, watch);
         var allOrNone = new AllOrNone(buckets, clock);
         Pauses = new(buckets, clock);
@@ -103,8 +105,14 @@ public sealed partial class ThrottleEngine : IThrottle
     {
         while (true)
         {
-            var calls = _matcher.Match(_rules.Current, request);
+            var chosen = await _writtenKeys.MatchAsync(request, isFree: false, cancellationToken).ConfigureAwait(false);
             cancellationToken.ThrowIfCancellationRequested();
+            if (chosen.IsDecidedByFailure)
+            {
+                return _decisions.Combine(request, chosen.Failed!, chains: null)!;
+            }
+
+            var calls = chosen.Calls;
             var all = new BucketRequests(calls, BucketRequests.One) { MaxWaitTicks = request.MaxWait.Ticks, AskedAt = _clock.Now };
             all = OverflowChains.AreNeeded(calls) ? WithChains(all, request, formerPayers: null) : all;
             if (request.KeepTicks > 0)
@@ -114,7 +122,7 @@ public sealed partial class ThrottleEngine : IThrottle
             }
 
             var shown = await _enforcement.PeekAsync(all, cancellationToken).ConfigureAwait(false);
-            if (_decisions.Combine(request, shown, all.Chains) is { } decision)
+            if (_decisions.Combine(request, OverflowAnswers.WithFailed(shown, chosen.Failed), all.Chains) is { } decision)
             {
                 return decision;
             }
@@ -131,12 +139,13 @@ public sealed partial class ThrottleEngine : IThrottle
 
         while (true)
         {
-            var matched = _matcher.Match(_rules.Current, request, isFree: request.Rule is not null);
+            var chosen = await _writtenKeys.MatchAsync(request, isFree: request.Rule is not null, cancellationToken).ConfigureAwait(false);
             cancellationToken.ThrowIfCancellationRequested();
-            var (calls, answers) = await Pauses.PauseAsync(request, matched, duration, cancellationToken).ConfigureAwait(false);
+            var (calls, answers) = await Pauses.PauseAsync(request, chosen.Calls, duration, cancellationToken).ConfigureAwait(false);
             if (!Array.Exists(answers, answer => answer.IsStale))
             {
-                return calls.Length == 0 ? new(_clock.Now) : _decisions.Combine(calls, answers);
+                var shown = OverflowAnswers.WithFailed(new(calls, BucketRequests.One) { Answers = answers }, chosen.Failed);
+                return shown.Calls.Length == 0 ? new(_clock.Now) : _decisions.Combine(shown.Calls, shown.Answers);
             }
         }
     }
@@ -157,7 +166,7 @@ public sealed partial class ThrottleEngine : IThrottle
     private Decision? TryDecideDirectly(in ThrottleRequest request, out BucketCall[]? calls)
     {
         calls = _matcher.MatchOnly(_rules.Current, request, out var only);
-        if (calls is not null || only.Rule.Mode != RuleMode.Enforce)
+        if (calls is not null || only.Rule.Mode != RuleMode.Enforce || only.WrittenKey is not null)
         {
             return TryDecideAll(request, calls ??= [only]);
         }
@@ -184,14 +193,36 @@ public sealed partial class ThrottleEngine : IThrottle
             return null;
         }
 
+        if (WrittenKeys.AreOpen(calls))
+        {
+            return IsPlain(request) && _writtenKeys.TryMatch(request) is { } chosen ? TryDecideAll(request, chosen) : null;
+        }
+
         var few = default(InlineArray4<Answer<LimiterDecision>>);
         var answers = calls.Length <= 4 ? few[..calls.Length] : new Answer<LimiterDecision>[calls.Length];
         return calls.Length == 0 || (IsPlain(request) && _buckets.TryAcquireAll(calls, answers)) ? _decisions.Decide(request, calls, answers) : null;
     }
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    private async ValueTask<Decision> AskBucketsAsync(ThrottleRequest request, BucketCall[] calls, bool waitUntilDue, CancellationToken cancellationToken)
+    private ValueTask<Decision> AskBucketsAsync(
+        in ThrottleRequest request, BucketCall[] calls, bool waitUntilDue, CancellationToken cancellationToken) =>
+        WrittenKeys.AreOpen(calls)
+            ? ChooseAndAskAsync(request, waitUntilDue, cancellationToken)
+            : AskChosenAsync(request, new(calls, Failed: null), waitUntilDue, cancellationToken);
+
+    private async ValueTask<Decision> ChooseAndAskAsync(ThrottleRequest request, bool waitUntilDue, CancellationToken cancellationToken)
     {
+        var chosen = await _writtenKeys.MatchAsync(request, isFree: false, cancellationToken).ConfigureAwait(false);
+        cancellationToken.ThrowIfCancellationRequested();
+        return chosen.IsDecidedByFailure
+            ? _decisions.Decide(request, chosen.Failed!, chains: null)!
+            : await AskChosenAsync(request, chosen, waitUntilDue, cancellationToken).ConfigureAwait(false);
+    }
+
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    private async ValueTask<Decision> AskChosenAsync(
+        ThrottleRequest request, ChosenCalls chosen, bool waitUntilDue, CancellationToken cancellationToken)
+    {
+        var calls = chosen.Calls;
         var isWaiter = request.MaxWait != TimeSpan.Zero || request.MissedAt != 0;
         var all = new BucketRequests(calls, BucketRequests.One)
         {
@@ -211,7 +242,7 @@ public sealed partial class ThrottleEngine : IThrottle
 
         var waiter = isWaiter ? new StrongBox<ThrottleRequest>(request) : null;
         var shown = await _enforcement.AnswerAsync(all, waiter, cancellationToken).ConfigureAwait(false);
-        if (_decisions.Decide(request, shown, all.Chains) is { } decision)
+        if (_decisions.Decide(request, OverflowAnswers.WithFailed(shown, chosen.Failed), all.Chains) is { } decision)
         {
             return decision.Delay > TimeSpan.Zero ? decision.WithAsked(request) : decision;
         }

@@ -23,6 +23,13 @@ internal static class AuthScheme
         return StartsWith(value, Basic) ? Respell(value, Basic) : value;
     }
 
+    /// <summary>Returns the result of <see cref="Respell(string)"/>; null if that is the value itself.</summary>
+    public static string? FindAlias(string value)
+    {
+        var normal = Respell(value);
+        return normal == value ? null : normal;
+    }
+
     /// <summary>Returns the token after a leading <c>Bearer</c>, or else the whole value.</summary>
     public static ReadOnlySpan<char> WithoutBearer(string value) => StartsWith(value, Bearer) ? After(value, Bearer) : value;
 

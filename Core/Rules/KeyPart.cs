@@ -15,8 +15,7 @@ namespace Throttle.Core.Rules;
 /// is.</item> <item><c>|trim</c> removes blanks at both ends, and <c>|lower</c> converts to lower case. Trimming comes first, and the case
 /// after the block.</item>
 /// <item><c>|hash</c> comes last. It drops a leading <c>Bearer</c>, and uses <c>sha256:</c> and the first 32 hexadecimal digits of the
-/// SHA-256 hash of the rest in UTF-8. An empty value stays empty.</item>
-/// <item>In the attribute <c>authorization</c>, and before a hash, the schemes <c>Bearer</c> and <c>Basic</c> have one spelling.</item>
+/// SHA-256 hash of the rest in UTF-8. The scheme <c>Basic</c> counts in any case. An empty value stays empty.</item>
 /// <item>An attribute that holds an address (<see cref="AddressText.IsAddressAttribute"/>) is always used in canonical
 /// form.</item> <item>A backslash removes the special meaning of the next character, for names that contain <c>/</c>, <c>|</c>, <c>,</c> or
 /// <c>\</c>.</item>
@@ -35,7 +34,6 @@ public sealed class KeyPart : IEquatable<KeyPart>
     private readonly bool _isAddress;
     private readonly bool _trims;
     private readonly bool _lowers;
-    private readonly bool _hasScheme;
     private readonly string _text;
 
     /// <summary>Reads a part as written in a rule file.</summary>
@@ -59,8 +57,7 @@ public sealed class KeyPart : IEquatable<KeyPart>
         }
 
         _isAddress = _v4 is not null || _v6 is not null || AddressText.IsAddressAttribute(Attribute);
-        _hasScheme = Hashes || AuthScheme.IsIn(Attribute);
-        IsPlain = !_isAddress && !_trims && !_lowers && !_hasScheme;
+        IsPlain = !_isAddress && !_trims && !_lowers && !Hashes;
         _text = Fault is null ? Write() : text;
     }
 
@@ -151,7 +148,6 @@ public sealed class KeyPart : IEquatable<KeyPart>
             return IsCutBy(piece) ? HiddenPiece : piece;
         }
 
-        piece = _hasScheme && isStart ? AuthScheme.Respell(piece) : piece;
         if (!_isAddress || !piece.Contains(':', StringComparison.Ordinal) || !piece.All(c => char.IsAsciiHexDigit(c) || c is ':' or '/'))
         {
             return _lowers ? piece.ToLowerInvariant() : piece;
@@ -237,7 +233,7 @@ public sealed class KeyPart : IEquatable<KeyPart>
     private string Respell(string value)
     {
         value = _trims ? value.Trim() : value;
-        value = _hasScheme ? AuthScheme.Respell(value) : value;
+        value = Hashes ? AuthScheme.Respell(value) : value;
         value = _isAddress ? NormalizeAddress(value) : value;
         return _lowers ? value.ToLowerInvariant() : value;
     }

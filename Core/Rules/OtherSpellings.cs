@@ -20,8 +20,17 @@ internal enum OtherSpellings : byte
     /// <summary>The rest of a path's segment from a semicolon on, which a servlet container drops.</summary>
     Parameters = 4,
 
-    /// <summary>The differences between a value and its <see cref="Attributes.Aliases"/>.</summary>
-    Aliases = 8,
+    /// <summary>
+    /// A prefix that all paths of the application may have. The first alias is the path with it, and the second is the path without it.
+    /// </summary>
+    FixedBase = 8,
 
+    /// <summary>The differences between a value and its <see cref="Attributes.Aliases"/>.</summary>
+    Aliases = 16,
+
+    /// <summary>The scheme of credentials in an attribute that is not named <c>authorization</c>. An alias has its normal spelling.</summary>
+    RenamedCredentials = 32,
+
+    /// <summary>The differences that any backend may ignore.</summary>
     All = PathCase | LastSlash | Parameters | Aliases,
 }

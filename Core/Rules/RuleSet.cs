@@ -116,10 +116,10 @@ public sealed partial class RuleSet
     }
 
     /// <summary>Whether <see cref="AttributesFor"/> can differ from the attributes of a request.</summary>
-    internal bool HasView(int index) => _views?[index] is not null;
+    internal bool HasView(int index, in Attributes attributes = default) => ViewFor(index, attributes) is not null;
 
     /// <summary>Returns the attributes from which a rule makes its key, cost and plan; see <see cref="RuleView"/>.</summary>
-    internal Attributes AttributesFor(int index, in Attributes attributes) => _views?[index]?.Of(attributes) ?? attributes;
+    internal Attributes AttributesFor(int index, in Attributes attributes) => ViewFor(index, attributes)?.Of(attributes) ?? attributes;
 
     /// <summary>Whether another rule overflows into this one.</summary>
     internal bool IsOverflowTarget(Rule rule) => _overflowTargets.Contains(rule.Id);
@@ -165,6 +165,9 @@ public sealed partial class RuleSet
 
         return examined;
     }
+
+    private RuleView? ViewFor(int index, in Attributes attributes) =>
+        _views?[index] ?? (attributes.Spellings.HasFlag(OtherSpellings.RenamedCredentials) ? RuleView.OfAliases : null);
 
     private bool HasOneReading(in Attributes attributes) =>
         attributes.Spellings == OtherSpellings.None || Tested.Of(attributes) == OtherSpellings.None;

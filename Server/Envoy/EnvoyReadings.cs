@@ -1,4 +1,5 @@
 using Throttle.Core.Rules;
+using Throttle.Core.Rules.Matching;
 
 namespace Throttle.Server.Envoy;
 
@@ -51,6 +52,9 @@ internal readonly struct EnvoyReadings
         return verdict with { Statuses = statuses };
     }
 
+    private static int PathLengthOf(EnvoyDescriptor descriptor) =>
+        descriptor.Normalize().Where(entry => Spelling.IsPath(entry.Key)).Sum(entry => entry.Value.Length);
+
     /// <summary>Returns one spelling for each limit, starting with the descriptor's own. An unlimited spelling has no key.</summary>
     private static IEnumerable<(EnvoyDescriptor Descriptor, string? BucketKey)> OncePerLimit(
         EnvoyConfig config, string domain, EnvoyDescriptor descriptor, OtherSpellings spellings)
@@ -62,8 +66,8 @@ internal readonly struct EnvoyReadings
             .GroupBy(spelled => spelled.Match?.FileRule, StringComparer.Ordinal);
         foreach (var ofLimit in byLimit)
         {
-            // Otherwise each parameter would make a new bucket.
-            var (chosen, match) = ofLimit.MinBy(spelled => spelled.Match?.BucketKey.Count(c => c == ';') ?? 0);
+            // Otherwise each parameter, and a last slash, would make a new bucket.
+            var (chosen, match) = ofLimit.MinBy(spelled => PathLengthOf(spelled.Descriptor));
             yield return (chosen, match is { Limit.IsUnlimited: false } ? match.BucketKey : null);
         }
     }

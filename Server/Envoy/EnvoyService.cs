@@ -36,6 +36,7 @@ internal sealed class EnvoyService(
         var config = source.Current;
         var readings = new EnvoyReadings(config, request, options.Spellings);
         var plan = EnvoyPlan.Of(config, readings.Request);
+        await KeepWrittenKeysAsync(config, readings.Request, plan, cancellationToken).ConfigureAwait(false);
         var calls = CallsOf(plan, readings.Request);
         var uncounted = options.AllOrNone ? await LeaveUncountedAsync(plan, calls, cancellationToken).ConfigureAwait(false) : [];
         var answers = await AskAsync(calls, cancellationToken).ConfigureAwait(false);
@@ -46,6 +47,31 @@ internal sealed class EnvoyService(
         }
 
         return (readings.Fold(verdict), plan);
+    }
+
+    /// <summary>Keeps a respelled descriptor on the bucket of its own spelling while that has hits, as rules do with their keys.</summary>
+    private async ValueTask KeepWrittenKeysAsync(EnvoyConfig config, EnvoyRequest request, EnvoyPlan plan, CancellationToken cancellationToken)
+    {
+        for (var i = 0; i < plan.Matches.Length; i++)
+        {
+            var descriptor = request.Descriptors[i];
+            if (descriptor.Respelled is null || plan.Matches[i] is not { Limit.Spec.RefillTicks: > TimeSpan.TicksPerMinute } normal)
+            {
+                continue;
+            }
+
+            var written = config.Match(request.Domain, descriptor with { Respelled = null });
+            if (written is null || written.FileRule != normal.FileRule || written.BucketKey == normal.BucketKey)
+            {
+                continue;
+            }
+
+            var levels = await AskAsync([new(Space, written.BucketKey, normal.Limit.Spec!, 0)], cancellationToken).ConfigureAwait(false);
+            if (levels[0].Remaining < levels[0].Limit)
+            {
+                plan.Matches[i] = written;
+            }
+        }
     }
 
     private InlineCall[] CallsOf(EnvoyPlan plan, EnvoyRequest request)

@@ -14,11 +14,12 @@ internal sealed class EnvoySpellings
     // The differences that matter even for a path in lower case without a last slash.
     private readonly OtherSpellings _ofValues;
 
-    public EnvoySpellings(IEnumerable<EnvoyNode> nodes)
+    public EnvoySpellings(List<EnvoyNode> nodes)
     {
         var paths = nodes.Where(node => Spelling.IsPath(node.Key) && node is { Pattern.Length: > 0, NamesSpelling: false }).ToList();
         _exact = paths.Where(node => !node.IsWildcard).ToLookup(node => NameOf(node.Key, node.Pattern), ViewOf);
-        _wildcards = [.. paths.Where(node => node.IsWildcard).Select(ViewOf)];
+        var ofAnyPath = nodes.Where(node => Spelling.IsPath(node.Key) && node.Value.Length == 0).Select(node => new PathView(node.Key, []));
+        _wildcards = [.. paths.Where(node => node.IsWildcard).Select(ViewOf), .. ofAnyPath];
         foreach (var node in paths)
         {
             _ofValues |= TestedSpellings.OfText(node.Pattern.TrimEnd('*'));

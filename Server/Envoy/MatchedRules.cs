@@ -78,7 +78,7 @@ internal sealed class MatchedRules
             {
                 if (isWanted(set.Rules[index]))
                 {
-                    Add(set, index, set.AttributesFor(index, attributes));
+                    Add(set, index, attributes);
                 }
             }
         }
@@ -88,8 +88,9 @@ internal sealed class MatchedRules
         }
     }
 
-    private void Add(RuleSet set, int index, Attributes attributes)
+    private void Add(RuleSet set, int index, Attributes written)
     {
+        var attributes = set.AttributesFor(index, written);
         var key = set.Rules[index].KeyOf(attributes);
         var rule = set.RuleFor(index, key, CallerText.Of(set.Rules[index].LimitBy is { } by ? attributes.Find(by) ?? "" : null, null));
         try
@@ -97,7 +98,7 @@ internal sealed class MatchedRules
             _ = set.CycleOf(index, attributes);
             if (!_buckets.Exists(bucket => (bucket.Rule, bucket.Key) == (rule.Id, key)))
             {
-                _buckets.Add(new(rule.Id, key, attributes, rule.CostOf(attributes, 1), rule.Limit is ConcurrencySpec));
+                _buckets.Add(new(rule.Id, key, written, rule.CostOf(attributes, 1), rule.Limit is ConcurrencySpec));
                 AddOverflowPrices(set, index, attributes);
             }
         }

@@ -48,6 +48,9 @@ internal sealed class ForwardAuthQuery
     /// <summary>Headers that become attributes, with the names of the attributes.</summary>
     public List<(string Header, string Name)> Headers { get; } = [];
 
+    /// <summary>The name of the attribute that holds the header <c>Authorization</c>; null if there is none.</summary>
+    public string? Credentials { get; private set; }
+
     /// <summary>Attributes that are the same for every request.</summary>
     public List<(string Name, string Value)> Attributes { get; } = [];
 
@@ -202,6 +205,10 @@ internal sealed class ForwardAuthQuery
         }
 
         Headers.Add((header, name));
+        if (AuthScheme.IsIn(header))
+        {
+            Credentials = name;
+        }
     }
 
     private void AddAttribute(string value)

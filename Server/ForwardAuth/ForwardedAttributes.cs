@@ -71,7 +71,7 @@ internal static class ForwardedAttributes
     }
 
     private static Attributes Make(List<(string Name, string Value)> all, ForwardAuthQuery query) =>
-        RequestReader.ForAnyBackend(RequestAttributes.Make(all, query.Ignored), query.Spellings);
+        RequestReader.ForAnyBackend(RequestAttributes.Make(all, query.Ignored), query.Spellings, query.Credentials);
 
     private static void AddForwarded(List<(string Name, string Value)> all, IHeaderDictionary headers, ForwardAuthQuery query)
     {

@@ -35,7 +35,7 @@ internal static class RemoteSpellings
 
         if (request.OtherSpellings >= (uint)OtherSpellings.Aliases)
         {
-            throw Invalid($"{path}other_spellings", $"{request.OtherSpellings}", "0 to 7");
+            throw Invalid($"{path}other_spellings", $"{request.OtherSpellings}", "0 to 15");
         }
 
         var read = request.IgnoredSpelling == 0 ? attributes : attributes.Ignoring((IgnoredSpelling)request.IgnoredSpelling);

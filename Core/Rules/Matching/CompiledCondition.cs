@@ -10,6 +10,7 @@ internal readonly struct CompiledCondition
     private const int FewPatterns = 16;
 
     private readonly ValueForm _form;
+    private readonly bool _isRoute;
     private readonly AttributeIndex? _index;
 
     /// <param name="source">The condition.</param>
@@ -18,6 +19,7 @@ internal readonly struct CompiledCondition
     {
         Source = source;
         _form = ValueForm.Of(source.Attribute, ignored);
+        _isRoute = Spelling.IsRoute(source.Attribute);
         var isAddress = AddressText.IsAddressAttribute(source.Attribute);
         var isPath = Spelling.IsPath(source.Attribute);
         var hasSegments = !Spelling.IsUserAgent(source.Attribute);
@@ -58,7 +60,7 @@ internal readonly struct CompiledCondition
     /// <summary>Whether the value of a request matches, or one of its aliases that count.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public bool IsMatch(string value, in Attributes attributes) =>
-        IsMatch(value) || (attributes.MatchesAliases && IsAliasMatch(attributes));
+        IsMatch(value) || ((attributes.MatchesAliases || _isRoute) && IsAliasMatch(attributes));
 
     /// <summary>Whether a request is excluded by a condition of the kind not or absent.</summary>
     public bool Excludes(in Attributes attributes) =>

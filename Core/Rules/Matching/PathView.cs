@@ -4,8 +4,7 @@ namespace Throttle.Core.Rules.Matching;
 
 /// <summary>Finds the spelling of a request's path that a rule counts, and the parameters in it.</summary>
 /// <remarks>
-/// A path stays as it is written, so that stored buckets and overrides keep their keys. It changes only to match a pattern, or if it also
-/// matches without its <c>;parameters</c>.
+/// The path loses its <c>;parameters</c> and its last slash, unless a pattern needs them. It keeps its case, except in a pattern's own text.
 /// </remarks>
 /// <param name="attribute">The name of the path.</param>
 /// <param name="patterns">The rule's patterns for it.</param>
@@ -15,6 +14,9 @@ internal sealed class PathView(string attribute, IEnumerable<string> patterns)
 
     public string Attribute => attribute;
 
+    /// <summary>Has the paths that name plans as its patterns, so that their other spellings get the same plan; null for none.</summary>
+    public PathView? OfPlans { get; init; }
+
     /// <summary>Returns the path; null if the request has none.</summary>
     /// <param name="request">The request.</param>
     /// <param name="parameters">Receives the parameters of the first pattern that matches.</param>
@@ -22,27 +24,32 @@ internal sealed class PathView(string attribute, IEnumerable<string> patterns)
     {
         var bare = request.WithoutPathParameters();
         var path = bare is null ? null : ReadFirstMatch(bare.Value, parameters);
-        path ??= ReadFirstMatch(request, parameters) ?? FirstOf(request);
-        return path is null ? null : Spelling.OfValue(attribute, path, request.Ignores);
-    }
-
-    private static string WithOtherEnd(string path) => path.EndsWith('/') ? path[..^1] : $"{path}/";
-
-    private string? FirstOf(in Attributes request)
-    {
-        foreach (var (name, alias) in request.Aliases)
+        path ??= ReadFirstMatch(request, parameters) ?? ReadUnmatched(bare ?? request);
+        if (path is null)
         {
-            if (name == attribute)
-            {
-                return alias;
-            }
+            return null;
         }
 
-        return request.Find(attribute);
+        path = OfPlans?.ReadLoosely(path, request, []) ?? path;
+        return Spelling.OfValue(attribute, path, request.Ignores);
+    }
+
+    private static string WithoutLastSlash(string path) => path is [_, .., '/'] ? path[..^1] : path;
+
+    private string? ReadUnmatched(in Attributes request)
+    {
+        var path = request.FindAlias(attribute) ?? request.Find(attribute);
+        return path is not null && request.Spellings.HasFlag(OtherSpellings.LastSlash) ? WithoutLastSlash(path) : path;
     }
 
     private string? ReadFirstMatch(in Attributes request, List<(string Name, string Value)> parameters)
     {
+        // The first parameter of a name counts. In /{tenant}/**, it must not be the base.
+        if (request.Spellings.HasFlag(OtherSpellings.FixedBase) && request.Aliases is [_, var second, ..] && second.Name == attribute)
+        {
+            ReadLoosely(second.Value, request, parameters);
+        }
+
         foreach (var (name, alias) in request.Aliases)
         {
             if (name == attribute && ReadLoosely(alias, request, parameters) is { } read)
@@ -58,8 +65,13 @@ internal sealed class PathView(string attribute, IEnumerable<string> patterns)
     {
         var anyCase = request.Spellings.HasFlag(OtherSpellings.PathCase) || request.Ignores.HasFlag(IgnoredSpelling.PathCase);
         var anyEnd = request.Spellings.HasFlag(OtherSpellings.LastSlash) || request.Ignores.HasFlag(IgnoredSpelling.LastSlash);
-        var read = ReadInAnyCase(path, anyCase, parameters);
-        return read is null && anyEnd && path.Length > 1 ? ReadInAnyCase(WithOtherEnd(path), anyCase, parameters) : read;
+        if (!anyEnd || path.Length <= 1)
+        {
+            return ReadInAnyCase(path, anyCase, parameters);
+        }
+
+        var shorter = WithoutLastSlash(path);
+        return ReadInAnyCase(shorter, anyCase, parameters) ?? ReadInAnyCase($"{shorter}/", anyCase, parameters);
     }
 
     private string? ReadInAnyCase(string path, bool anyCase, List<(string Name, string Value)> parameters)

@@ -61,9 +61,12 @@ internal sealed class RuleIndex
             }
         }
 
-        foreach (var (name, alias) in attributes.MatchesAliases ? attributes.Aliases : [])
+        foreach (var (name, alias) in attributes.Aliases)
         {
-            _attributes.GetValueOrDefault(name)?.Find(Spelling.OfValue(name, alias, _ignored), ref candidates);
+            if (attributes.MatchesAliases || Spelling.IsRoute(name))
+            {
+                _attributes.GetValueOrDefault(name)?.Find(Spelling.OfValue(name, alias, _ignored), ref candidates);
+            }
         }
     }
 

@@ -1,23 +1,29 @@
 using System.Collections.Immutable;
+using Throttle.Core.Limiters;
 using Throttle.Core.Rules.Patterns;
 
 namespace Throttle.Core.Rules.Matching;
 
 /// <summary>
-/// Gives the attributes from which one rule makes its key, cost and plan. They include the parameters of its path. A path or a method that
-/// matches only in another spelling has that spelling, so that it shares the bucket.
+/// Gives the attributes from which one rule makes its key, cost and plan. They include the parameters of its path. Paths, methods,
+/// routes and credentials have their normal spelling, so that all spellings share a bucket.
 /// </summary>
 internal sealed class RuleView
 {
     private readonly PathView[] _paths;
     private readonly CompiledCondition[] _methods;
+    private readonly Plans? _plans;
 
-    private RuleView(string[] parameters, PathView[] paths, CompiledCondition[] methods)
+    private RuleView(string[] parameters, PathView[] paths, CompiledCondition[] methods, Plans? plans)
     {
         Parameters = parameters;
         _paths = paths;
         _methods = methods;
+        _plans = plans;
     }
+
+    /// <summary>The view of a rule that counts no path and no method.</summary>
+    public static RuleView OfAliases { get; } = new([], [], [], plans: null);
 
     /// <summary>The attributes that the rule reads, and that a pattern can supply.</summary>
     public string[] Parameters { get; }
@@ -51,7 +57,7 @@ internal sealed class RuleView
     /// </summary>
     public Attributes Of(in Attributes request)
     {
-        if (Parameters.Length == 0 && request.Spellings == OtherSpellings.None)
+        if (!MayDifferFrom(request))
         {
             return request;
         }
@@ -59,7 +65,9 @@ internal sealed class RuleView
         var all = new List<(string Name, string Value)>(request.Count + Parameters.Length);
         for (var i = 0; i < request.Count; i++)
         {
+            var (name, value) = request[i];
             all.Add(request[i]);
+            Replace(all, name, NormalValueOf(name, value, request));
         }
 
         foreach (var view in _paths)
@@ -80,7 +88,8 @@ internal sealed class RuleView
         var counted = RuleNames.ReadBy(rule with { Match = [] }).ToList();
         var read = RuleNames.ReadBy(rule);
         string[] parameters = [.. ParametersOf(conditions).Intersect(read, StringComparer.Ordinal).Where(name => !Spelling.IsPath(name))];
-        if (parameters.Length == 0 && !counted.Exists(name => Spelling.IsPath(name) || Spelling.IsMethod(name)))
+        var hasCredentials = rule.Key.Any(part => !part.Hashes && AuthScheme.IsIn(part.Attribute));
+        if (parameters.Length == 0 && !hasCredentials && !counted.Exists(HasAliases))
         {
             return null;
         }
@@ -89,13 +98,29 @@ internal sealed class RuleView
         var paths =
             from name in counted.Concat(matches.Select(ofName => ofName.Key)).Distinct(StringComparer.Ordinal)
             where Spelling.IsPath(name)
-            select new PathView(name, matches[name].SelectMany(condition => condition.Patterns));
+            select new PathView(name, matches[name].SelectMany(condition => condition.Patterns)) { OfPlans = ViewOfPlans(rule, name) };
         var methods =
             from name in counted
             where Spelling.IsMethod(name)
             from condition in matches[name]
             select new CompiledCondition(condition with { Patterns = [.. condition.Patterns.Select(text => text.ToUpperInvariant())] });
-        return new(parameters, [.. paths], [.. methods]);
+        return new(parameters, [.. paths], [.. methods], rule.Plans);
+    }
+
+    private static PathView? ViewOfPlans(Rule rule, string path) =>
+        rule.Plans?.By == path ? new(path, rule.Plans.All.Select(plan => Condition.Exactly(plan.Value))) : null;
+
+    private static bool HasAliases(string name) => Spelling.IsPath(name) || Spelling.IsMethod(name) || Spelling.IsRoute(name);
+
+    /// <summary>Returns null if the value is normal, and for paths and methods, which depend on the rule's patterns.</summary>
+    private static string? NormalValueOf(string name, string value, in Attributes request)
+    {
+        if (Spelling.IsPath(name) || Spelling.IsMethod(name))
+        {
+            return null;
+        }
+
+        return AuthScheme.IsIn(name) ? AuthScheme.FindAlias(value) : request.FindAlias(name);
     }
 
     /// <summary>Returns the alias by which a condition holds; null if it holds without one, or not at all.</summary>
@@ -112,11 +137,41 @@ internal sealed class RuleView
         return null;
     }
 
-    private static void Replace(List<(string Name, string Value)> all, string name, string? value)
+    private bool MayDifferFrom(in Attributes request)
     {
-        if (value is not null)
+        var hasOtherPaths = _paths.Length > 0 && request.Spellings != OtherSpellings.None;
+        if (Parameters.Length > 0 || hasOtherPaths || !request.Aliases.IsEmpty)
         {
-            all[all.FindIndex(item => item.Name == name)] = (name, value);
+            return true;
+        }
+
+        for (var i = 0; i < request.Count; i++)
+        {
+            var (name, value) = request[i];
+            if (AuthScheme.IsIn(name) && AuthScheme.FindAlias(value) is not null)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    private Plan? PlanNamedBy(string name, string value) =>
+        name == _plans?.By ? _plans.All.FirstOrDefault(plan => plan.Value == value) : null;
+
+    /// <summary>A value that names a plan keeps its spelling. No other spelling earns an unlimited plan, which is an exemption.</summary>
+    private void Replace(List<(string Name, string Value)> all, string name, string? value)
+    {
+        if (value is null)
+        {
+            return;
+        }
+
+        var place = all.FindIndex(item => item.Name == name);
+        if (PlanNamedBy(name, all[place].Value) is null && PlanNamedBy(name, value) is not { Limit: UnlimitedSpec })
+        {
+            all[place] = (name, value);
         }
     }
 }

@@ -5,6 +5,8 @@ namespace Throttle.Core.Rules.Matching;
 /// <summary>Knows which differences in spelling the conditions of a set can notice. Most requests then need only one reading.</summary>
 internal sealed class TestedSpellings
 {
+    private const OtherSpellings OfPaths = OtherSpellings.PathCase | OtherSpellings.LastSlash | OtherSpellings.Parameters;
+
     private readonly FrozenSet<string> _attributes;
     private readonly string[] _paths;
 
@@ -30,7 +32,7 @@ internal sealed class TestedSpellings
     public OtherSpellings Of(in Attributes request)
     {
         var noticed = HasTestedAlias(request) ? OtherSpellings.Aliases : OtherSpellings.None;
-        if (request.Spellings == OtherSpellings.Aliases)
+        if ((request.Spellings & OfPaths) == OtherSpellings.None)
         {
             return noticed;
         }
@@ -64,7 +66,8 @@ internal sealed class TestedSpellings
     {
         foreach (var (name, alias) in request.Aliases)
         {
-            if (_attributes.Contains(name) && Spelling.OfValue(name, alias, request.Ignores) != request.Find(name))
+            var isTested = _attributes.Contains(name) && !Spelling.IsRoute(name);
+            if (isTested && Spelling.OfValue(name, alias, request.Ignores) != request.Find(name))
             {
                 return true;
             }

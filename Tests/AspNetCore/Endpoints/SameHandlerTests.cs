@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.Extensions.Logging;
+using Throttle.Core;
 using Throttle.Core.Rules;
 using static Throttle.Tests.AspNetCore.Endpoints.SiteApp;
 
@@ -32,6 +33,60 @@ public sealed class SameHandlerTests
         Assert.Equal(Shared, await app.AskAsync("/login", "/Identity/Login/", "/identity/login", "/login"));
         Assert.Equal("200 200", await app.AskAsync("/admin/login", "/identity/admin/login"));
         Assert.Empty(app.Log.Lines);
+    }
+
+    [Theory]
+    [InlineData("/**", "path", "/identity/acme/orders", true)]
+    [InlineData("/**", "path", "/identity/acme/orders", false)]
+    [InlineData("/{tenant}/**", "tenant", "acme", true)]
+    [InlineData("/{tenant}/**", "tenant", "acme", false)]
+    [InlineData("/identity/{tenant}/**", "tenant", "acme", true)]
+    public async Task PathBase_UnderAWildcard_MakesNoOtherKey(string pattern, string attribute, string key, bool isBeforeThrottle)
+    {
+        static void UseBase(WebApplication app)
+        {
+            app.UsePathBase("/identity");
+            app.MapGet("/{tenant}/orders", () => "in");
+        }
+
+        await using var app =
+            await StartAsync(Twice("path", pattern, attribute), isBeforeThrottle ? UseBase : null, after: isBeforeThrottle ? null : UseBase);
+
+        Assert.Equal(
+            $"{Shared} 200", await app.AskAsync("/acme/orders", "/identity/acme/orders", "/IDENTITY/acme/orders/", "/acme/orders", "/identity/b/orders"));
+        Assert.Equal(0, (await app.Throttle.InspectAsync("twice", key))!.Value.Limiter.Remaining);
+    }
+
+    [Theory]
+    [InlineData("path", "/Orders/Details/007", "/orders/details/007")]
+    [InlineData("path", "/Account/Login/1", "/account/login/1")]
+    [InlineData("route", "/Account/Login", "/{controller=Home}/{action=Index}/{id?}")]
+    public async Task Quota_UnderAWrittenKey_GoesOn(string attribute, string path, string written)
+    {
+        await using var app = await StartAsync(Twice("path", "/**", attribute));
+        await app.Throttle.AcquireAsync(new ThrottleRequest(default) { Rule = "twice", Key = written });
+
+        Assert.Equal("200 429", await app.AskAsync(path, path));
+    }
+
+    [Theory]
+    [InlineData("/{controller=Home}/{action=Index}/{id?}", "200 200 200 200 200 200")]
+    [InlineData("/Account/**", "200 200 200 200 200 429")]
+    public async Task Route_UnderAnExemption_IsExemptByEitherName(string exempt, string statuses)
+    {
+        await using var app = await StartAsync(Twice("path", "") with { Match = [Condition.Not("route", exempt)] });
+
+        Assert.Equal(statuses, await app.AskAsync("/Account/Login", "/Account/Login", "/Account/Login", "/", "/", "/"));
+    }
+
+    [Fact]
+    public async Task Bearer_InAnotherSpelling_MeetsTheSameCondition()
+    {
+        await using var app = await StartAsync(
+            Twice("authorization", "Bearer trial-*", "authorization|hash"), configure: options => options.Headers.Add("Authorization"));
+
+        Assert.Equal("200", await app.StatusesAsync(1, "/", "Authorization", "Bearer trial-1"));
+        Assert.Equal("200 429", await app.StatusesAsync(2, "/", "Authorization", "bearer trial-1"));
     }
 
     [Theory]

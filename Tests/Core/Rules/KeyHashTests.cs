@@ -20,14 +20,6 @@ public sealed class KeyHashTests
     [InlineData("k|hash", "BASIC  QQ==", "sha256:db83e4ebfd70568fed47676fe1579671")]
     [InlineData("k|hash", "", "")]
     [InlineData("k|hash", "Bearer ", "")]
-    [InlineData("authorization", "bearer T", "Bearer T")]
-    [InlineData("Authorization", "BEARER \t T", "Bearer T")]
-    [InlineData("authorization", "basic\tT", "Basic T")]
-    [InlineData("authorization|lower", "BEARER  T", "bearer t")]
-    [InlineData("authorization", "bearerT", "bearerT")]
-    [InlineData("authorization", "bearer", "bearer")]
-    [InlineData("authorization", "digest  T", "digest  T")]
-    [InlineData("user", "bearer  T", "bearer  T")]
     public void Value_InARequestOrNamed_MakesOneKey(string part, string value, string key)
     {
         var rule = RuleOf(part);
@@ -35,6 +27,23 @@ public sealed class KeyHashTests
         Assert.Equal(key, rule.KeyOf([(rule.Key[0].Attribute, value)]));
         Assert.Equal(key, rule.NormalizeKey(value));
         Assert.Equal(key, rule.NormalizeKey(key));
+    }
+
+    [Theory]
+    [InlineData("authorization", "bearer T", "Bearer T")]
+    [InlineData("Authorization", "BEARER \t T", "Bearer T")]
+    [InlineData("authorization", "basic\tT", "Basic T")]
+    [InlineData("authorization|lower", "bearer  t", "bearer t")]
+    [InlineData("authorization", "bearerT", "bearerT")]
+    [InlineData("authorization", "bearer", "bearer")]
+    [InlineData("authorization", "digest  T", "digest  T")]
+    [InlineData("user", "bearer  T", "bearer  T")]
+    public void Scheme_WithoutAHash_HasOneSpellingInRequestsAndStaysInNamedKeys(string part, string value, string key)
+    {
+        var rule = RuleOf(part);
+
+        Assert.Equal(key, new RuleSet([rule]).Explain([(rule.Key[0].Attribute, value)])[0].Key);
+        Assert.Equal(value, rule.NormalizeKey(value));
     }
 
     [Fact]
@@ -109,7 +118,7 @@ public sealed class KeyHashTests
     [InlineData("k|hash path", "*.png", "*.png")]
     [InlineData("tenant k|hash", "*|T0ken", "*|" + Hash)]
     [InlineData("tenant k|hash", "acme|*", "acme|*")]
-    [InlineData("authorization", "bearer  test_*", "Bearer test_*")]
+    [InlineData("authorization", "bearer  test_*", "bearer  test_*")]
     public void Override_OfWholeValues_IsStoredWithTheirHashes(string parts, string given, string stored)
     {
         var rules = new RuleSet([RuleOf(parts.Split(' '))]);

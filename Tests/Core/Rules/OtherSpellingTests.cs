@@ -23,8 +23,10 @@ public sealed class OtherSpellingTests
     [InlineData("/s/{code}", "/s/aBc", "/s/aBc")]
     [InlineData("/s/{code}", "/S/aBc/", "/s/aBc")]
     [InlineData("/s/{code}", "/s/aBc;1", "/s/aBc")]
-    [InlineData("/docs/**", "/docs/Intro/", "/docs/Intro/")]
-    [InlineData("/docs/**", "/DOCS/Intro/", "/docs/Intro/")]
+    [InlineData("/docs/**", "/docs/Intro/", "/docs/Intro")]
+    [InlineData("/docs/**", "/DOCS/Intro/", "/docs/Intro")]
+    [InlineData("/docs/**", "/docs/", "/docs/")]
+    [InlineData("/docs/*/", "/docs/Intro", "/docs/Intro/")]
     [InlineData("/docs/**", "/docs", "/docs/")]
     [InlineData("/users/*", "/users", null)]
     [InlineData("/users/*", "/Users", null)]
@@ -40,9 +42,28 @@ public sealed class OtherSpellingTests
         Assert.Equal(key, rules.Explain(Request(path))[0].Key);
     }
 
-    [Fact]
-    public void Path_UnderARuleWithoutAPattern_KeepsItsKey() =>
-        Assert.Equal("/A;b=c/", new RuleSet([Limit("limit") with { Key = ["path"] }]).Explain(Request("/A;b=c/"))[0].Key);
+    [Theory]
+    [InlineData("/A;b=c/", "/A")]
+    [InlineData("/A/", "/A")]
+    [InlineData("/;a", "/")]
+    public void Path_UnderARuleWithoutAPattern_KeepsOnlyItsCase(string path, string key) =>
+        Assert.Equal(key, new RuleSet([Limit("limit") with { Key = ["path"] }]).Explain(Request(path))[0].Key);
+
+    [Theory]
+    [InlineData("/export/", 1)]
+    [InlineData("/export/;x", 1)]
+    [InlineData("/export", 1)]
+    [InlineData("/Report/", 2)]
+    [InlineData("/free/", 5)]
+    [InlineData("/other/", 5)]
+    public async Task Plan_ThatAPathNames_HoldsInItsSpellings(string path, long limit)
+    {
+        static Plan PlanOf(string name, long permits) => new(name, LimitBy.TokenBucket("plan", permits, "1/h").Limit);
+        var plans = new Plans("path", [PlanOf("/export/", 1), PlanOf("/report", 2), new("/free", new UnlimitedSpec())]);
+        await using var throttle = new LocalThrottle([Limit("limit") with { Key = ["path"], Plans = plans }]);
+
+        Assert.Equal(limit, (await throttle.AcquireAsync(new(Request(path)))).Limit);
+    }
 
     [Theory]
     [InlineData("/health", "")]

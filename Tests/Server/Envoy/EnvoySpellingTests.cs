@@ -14,6 +14,7 @@ public sealed class EnvoySpellingTests
           - { key: path, value: /Login, descriptors: [{ key: method, value: GET, rate_limit: &one { unit: day, requests_per_unit: 1 } }] }
           - { key: path, value: /s/free, descriptors: [{ key: method, rate_limit: { unlimited: true } }] }
           - { key: path, value: '/s/*', descriptors: [{ key: method, rate_limit: *one }] }
+          - { key: path, descriptors: [{ key: method, value: PUT, rate_limit: *one }] }
         """;
 
     private const string Rules = """
@@ -21,6 +22,7 @@ public sealed class EnvoySpellingTests
         rules:
           - { id: login, match: { path: /Login, method: GET }, limit: &one { algorithm: fixed-window, limit: 1, window: 1d } }
           - { id: links, match: { path: /s/** }, key: [path], limit: *one }
+          - { id: writes, match: { method: PUT }, key: [path], limit: *one }
           - { id: free, match: { path: /s/free }, instead-of: [links], limit: { algorithm: unlimited } }
         """;
 
@@ -35,6 +37,9 @@ public sealed class EnvoySpellingTests
     [InlineData("POST /login", "GET /Login", false)]
     [InlineData("GET /S/aB", "GET /s/aB", true)]
     [InlineData("GET /s/aB;1", "GET /s/aB;2", true)]
+    [InlineData("GET /s/aB/", "GET /s/aB", true)]
+    [InlineData("PUT /a/", "PUT /a;1", true)]
+    [InlineData("PUT /a", "PUT /A", false)]
     [InlineData("GET /s/aB", "GET /s/Ab", false)]
     [InlineData("GET /s/free", "GET /s/free", false)]
     [InlineData("GET /s/FREE", "GET /s/FREE", true)]
@@ -65,6 +70,24 @@ public sealed class EnvoySpellingTests
         foreach (var domain in Domains)
         {
             Assert.Equal((true, true), (await PassesAsync(node, domain, request), await PassesAsync(node, domain, request)));
+        }
+    }
+
+    [Theory]
+    [InlineData("GET /s/aB;1", "GET /s/aB;2")]
+    [InlineData("PUT /a/", "PUT /a")]
+    public async Task Spelling_ThatHasHitsOfItsOwn_KeepsThem(string written, string other)
+    {
+        EnvoyOptions? live = null;
+        await using var node = await EnvoyTestNode.StartAsync([new("a.yaml", Config)], configure: options => live = options, rules: Rules);
+
+        foreach (var domain in Domains)
+        {
+            live!.ExactSpellings = true;
+            Assert.True(await PassesAsync(node, domain, written));
+            live.ExactSpellings = false;
+
+            Assert.Equal((domain, false, true), (domain, await PassesAsync(node, domain, written), await PassesAsync(node, domain, other)));
         }
     }
 

@@ -18,6 +18,9 @@ public sealed class SpellingTests
           - { id: scrapers, match: { user-agent: "curl/*" }, limit: *two }
           - { id: keys, match: { path: /api/** }, key: [x-api-key|hash], limit: *two }
           - { id: tokens, match: { path: /me }, key: [token], limit: *two }
+          - { id: trials, match: { path: /trial, authorization: "Bearer trial-*" }, limit: *two }
+          - { id: files, match: { path: /files/** }, key: [path], limit: *two }
+          - { id: writes, match: { method: PUT }, key: [path], limit: *two }
           - { id: jobs, key: [customer], limit: *two }
         """;
 
@@ -30,6 +33,8 @@ public sealed class SpellingTests
     [InlineData("POST /a/b/%2e%2e;x/../login", "POST /login")]
     [InlineData("POST /login;a%2Fb", "POST /login", "encoded-slash=split")]
     [InlineData("HEAD /Report", "GET /report")]
+    [InlineData("GET /files/a/", "GET /files/a")]
+    [InlineData("PUT /a;1/", "PUT /a")]
     [InlineData("GET /T/acme;1/x", "GET /t/acme/y")]
     [InlineData("GET /t/acme", "GET /t/acme/y", "rule=tenants")]
     [InlineData("POST /Login/", "POST /login", "rule=login")]
@@ -56,6 +61,17 @@ public sealed class SpellingTests
         Assert.Equal("200 200 200", await StatusesAsync(node, query, request, request, request));
     }
 
+    [Theory]
+    [InlineData("GET /files/a/")]
+    [InlineData("PUT /a;1")]
+    public async Task Quota_UnderAWrittenKey_GoesOn(string request)
+    {
+        await using var node = await TestNode.StartAsync(Rules);
+        await StatusesAsync(node, "spellings=exact", request);
+
+        Assert.Equal("200 429", await StatusesAsync(node, "", request, request));
+    }
+
     [Fact]
     public async Task Parameters_ThatDifferInCase_HaveTheirOwnBuckets()
     {
@@ -71,6 +87,7 @@ public sealed class SpellingTests
     [InlineData("", "/", "User-Agent", "Mozilla/5.0 (compatible; Googlebot/2.1; +http://www.google.com/bot.html)", null)]
     [InlineData("", "/", "User-Agent", "curl/8.0", null)]
     [InlineData("header=Authorization:token", "/me", "Authorization", "Bearer T", "bEARER  T")]
+    [InlineData("header=Authorization", "/trial", "Authorization", "Bearer trial-1", "bearer trial-1")]
     public async Task Header_ThatARuleReads_HasOneBucket(string query, string path, string header, string value, string? other)
     {
         await using var node = await TestNode.StartAsync(Rules);

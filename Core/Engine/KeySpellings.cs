@@ -1,0 +1,108 @@
+using Throttle.Core.Limiters;
+using Throttle.Core.Rules;
+using Throttle.Core.Time;
+
+namespace Throttle.Core.Engine;
+
+/// <summary>Chooses between the normal key of a request and its written key, as far as that needs no bucket.</summary>
+internal sealed class KeySpellings(KeyOverrides overrides, MonotonicClock clock)
+{
+    /// <summary>Returns the call for the key that an override decides, or else one that may have a <see cref="BucketCall.WrittenKey"/>.</summary>
+    /// <param name="normal">The call with the normal key.</param>
+    /// <param name="request">The attributes of the request.</param>
+    /// <param name="seen">The attributes that have made the normal key.</param>
+    public BucketCall Choose(in BucketCall normal, in Attributes request, in Attributes seen)
+    {
+        if (!IsRespelled(normal.Rule, request, seen))
+        {
+            return normal;
+        }
+
+        var mayBeStored = MayBeStored(normal);
+        if (!mayBeStored && overrides.Count == 0)
+        {
+            return normal;
+        }
+
+        var written = normal.Rule.KeyOf(seen.Behind([.. request]), missing: "");
+        if (written == normal.Key)
+        {
+            return normal;
+        }
+
+        var own = WithKey(normal, written);
+        var isBlocked = normal.Rule.Limit is BlockSpec && RankOf(normal.Override) >= RankOf(own.Override);
+        if (isBlocked)
+        {
+            return normal;
+        }
+
+        if (HasOwnOverride(normal, written))
+        {
+            return own;
+        }
+
+        return mayBeStored ? normal with { WrittenKey = written } : normal;
+    }
+
+    /// <summary>Returns the same call for another key, with the limit of that key.</summary>
+    public BucketCall WithKey(in BucketCall call, string key) =>
+        new BucketCall(call.Set, call.Index, key, call.Permits).By(call.Caller).With(overrides, clock);
+
+    private static bool IsRespelled(Rule rule, in Attributes request, in Attributes seen)
+    {
+        foreach (var part in rule.Key.AsSpan())
+        {
+            if (request.Find(part.Attribute) is { } value && value != seen.Find(part.Attribute))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>A bucket that refills within a minute is not worth a further message, and a shadow rule must not delay a request.</summary>
+    private static bool MayBeStored(in BucketCall call)
+    {
+        var set = call.Set;
+        if (set.Rules[call.Index].Mode != RuleMode.Enforce)
+        {
+            return false;
+        }
+
+        return IsLasting(call.Rule) || set.ChainOf(call.Index).Any(index => IsLasting(set.Rules[index]));
+    }
+
+    private static bool IsLasting(Rule rule) => rule.AllLimits.Any(
+        limit => limit.HasBuckets && (limit.RefillTicks > TimeSpan.TicksPerMinute || rule.IsPersisted()));
+
+    /// <summary>The override of a whole key ranks highest, and then the longest pattern.</summary>
+    private static int RankOf(KeyOverride? found)
+    {
+        if (found is null || KeyPattern.Of(found.Key) is not { } pattern)
+        {
+            return -1;
+        }
+
+        return pattern.Kind == KeyPatternKind.Whole ? int.MaxValue : pattern.Text.Length;
+    }
+
+    /// <summary>Whether an override of the rule or of a target names the written key, and outranks that of the normal one.</summary>
+    private bool HasOwnOverride(in BucketCall normal, string written)
+    {
+        var now = clock.Now;
+        foreach (var index in normal.Set.ChainOf(normal.Index))
+        {
+            var rule = normal.Set.Rules[index];
+            var own = overrides.Find(rule, written, now)?.Override;
+            var shared = overrides.Find(rule, normal.Key, now)?.Override;
+            if (own is not null && own.Key != shared?.Key && RankOf(own) >= RankOf(shared))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+}

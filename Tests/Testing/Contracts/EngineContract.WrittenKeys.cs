@@ -1,0 +1,117 @@
+using Throttle.Core;
+using Throttle.Core.Limiters;
+using Throttle.Core.Rules;
+
+namespace Throttle.Testing;
+
+/// <content>All spellings share a bucket, but a bucket or an override under another spelling stays in force.</content>
+public abstract partial class EngineContract
+{
+    /// <summary>An attribute, a spelling of it, another spelling, and their normal key.</summary>
+    public static TheoryData<string, string, string, string> Spellings => new()
+    {
+        { "authorization", "bearer T", "BEARER  T", "Bearer T" },
+        { "path", "/a/", "/a;1", "/a" },
+        { "path", "/a;v=1", "/a/;2", "/a" },
+    };
+
+    [Theory]
+    [MemberData(nameof(Spellings))]
+    public async Task Spelling_WithoutABucketOfItsOwn_SharesTheNormalOne(string name, string written, string other, string normal)
+    {
+        await using var engine = await StartAsync(LimitBy.SlidingLog("api", 3, "1d", name));
+
+        var first = await engine.Throttle.AcquireAsync(Spelled(name, written));
+        var batch = await engine.Throttle.ReserveEachAsync([Spelled(name, other), Spelled(name, normal), Spelled(name, written)]);
+
+        Assert.Equal([(normal, true), (normal, true), (normal, true), (normal, false)], batch.Prepend(first).Select(KeyAndOutcome));
+        Assert.Equal(3, await LeftAtAsync(engine, "api", written));
+    }
+
+    [Theory]
+    [MemberData(nameof(Spellings))]
+    public async Task Spelling_WithAUsedQuota_KeepsItUntilItIsFull(string name, string written, string other, string normal)
+    {
+        await using var engine = await StartAsync(LimitBy.SlidingLog("api", 3, "2m", name));
+        await engine.Throttle.AcquireAsync(new ThrottleRequest(default, 2) { Rule = "api", Key = written });
+
+        Assert.Equal(1, (await engine.Throttle.PeekAsync(Spelled(name, written) with { Cost = 0 })).Remaining);
+        Assert.Equal((written, true), KeyAndOutcome(await engine.Throttle.AcquireAsync(Spelled(name, written))));
+        Assert.Equal((written, false), KeyAndOutcome((await engine.Throttle.ReserveEachAsync([Spelled(name, written)]))[0]));
+        Assert.Equal((normal, true), KeyAndOutcome(await engine.Throttle.AcquireAsync(Spelled(name, other))));
+
+        await engine.AdvanceAsync(TimeSpan.FromMinutes(2));
+        Assert.Equal((normal, true), KeyAndOutcome(await engine.Throttle.AcquireAsync(Spelled(name, written))));
+    }
+
+    [Theory]
+    [MemberData(nameof(Spellings))]
+    public async Task Spelling_WithABalance_PaysRepeatsAndRefundsThere(string name, string written, string other, string normal)
+    {
+        await using var engine = await StartAsync(LimitBy.Credits("wallet", 100, 0, name));
+        await CreditAsync(engine, "wallet", written, 49, "order-1");
+        await CreditAsync(engine, "wallet", normal, 7, "order-2");
+        var request = Spelled(name, written) with { Cost = 10, Id = new("job") };
+
+        await engine.Throttle.AcquireAsync(request);
+        await engine.Throttle.AcquireAsync(request);
+        await engine.Throttle.AcquireAsync(Spelled(name, other));
+        Assert.Equal((39, 6), (await LeftAtAsync(engine, "wallet", written), await LeftAtAsync(engine, "wallet", normal)));
+
+        await engine.Throttle.ReturnAsync(request);
+        Assert.Equal((49, 6), (await LeftAtAsync(engine, "wallet", written), await LeftAtAsync(engine, "wallet", normal)));
+    }
+
+    [Theory]
+    [MemberData(nameof(Spellings))]
+    public async Task Spelling_WithABalanceBehindAnOverflow_ReachesIt(string name, string written, string other, string normal)
+    {
+        await using var engine = await StartAsync(
+            LimitBy.SlidingLog("api", 1, "10s", name) with { Overflow = "wallet" }, LimitBy.Credits("wallet", 100, 0, name));
+        await CreditAsync(engine, "wallet", written, 5, "order-1");
+
+        await engine.Throttle.AcquireAsync(Spelled(name, written));
+        var paid = await engine.Throttle.AcquireAsync(Spelled(name, written));
+
+        Assert.Equal(("wallet", 4), (paid.PaidBy, await LeftAtAsync(engine, "wallet", written)));
+        Assert.Equal((normal, true), KeyAndOutcome(await engine.Throttle.AcquireAsync(Spelled(name, other))));
+        Assert.False((await engine.Throttle.AcquireAsync(Spelled(name, normal))).IsAllowed);
+    }
+
+    [Theory]
+    [MemberData(nameof(Spellings))]
+    public async Task Spelling_WithAnOverride_KeepsItAndCanLoseIt(string name, string written, string other, string normal)
+    {
+        await using var engine = await StartAsync(LimitBy.TokenBucket("api", 1, "1/s", name));
+        await OverrideAsync(engine, "*", Hourly(3));
+        await OverrideAsync(engine, written, Hourly(7));
+
+        var own = await engine.Throttle.AcquireAsync(Spelled(name, written));
+        var shared = await engine.Throttle.AcquireAsync(Spelled(name, other));
+        await EndOverrideAsync(engine, written);
+        await EndOverrideAsync(engine, "*");
+
+        Assert.Equal((written, 7, normal, 3), (own.Key, own.Limit, shared.Key, shared.Limit));
+        Assert.Equal(normal, (await engine.Throttle.AcquireAsync(Spelled(name, written))).Key);
+    }
+
+    [Theory]
+    [MemberData(nameof(Spellings))]
+    public async Task Block_OfTheNormalKey_StopsEverySpelling(string name, string written, string other, string normal)
+    {
+        await using var engine = await StartAsync(LimitBy.SlidingLog("api", 3, "1d", name));
+        await engine.Throttle.AcquireAsync(new ThrottleRequest(default) { Rule = "api", Key = written });
+
+        await OverrideAsync(engine, normal, new BlockSpec());
+
+        Assert.False((await engine.Throttle.AcquireAsync(Spelled(name, written))).IsAllowed);
+        Assert.False((await engine.Throttle.AcquireAsync(Spelled(name, other))).IsAllowed);
+    }
+
+    private static ThrottleRequest Spelled(string name, string value) => new(new Attributes(name, value).WithSpellings(OtherSpellings.All));
+
+    private static (string Key, bool IsAllowed) KeyAndOutcome(Decision decision) => (decision.Key, decision.IsAllowed);
+
+    private static async Task<long> LeftAtAsync(EngineHarness engine, string rule, string key) =>
+        (await engine.Throttle.InspectAsync(rule, key))!.Value.Limiter.Remaining;
+}
