@@ -7,7 +7,7 @@ using Throttle.Core.Rules.Matching;
 namespace Throttle.AspNetCore.Requests;
 
 /// <summary>Finds the rules that need an attribute which the requests of a source never have.</summary>
-/// <remarks>A rule may be meant for other callers. So it is reported only with a further sign, such as a matching path.</remarks>
+/// <remarks>A rule may be meant for other callers. So a warning needs a further sign, such as a matching path.</remarks>
 internal sealed class MissingAttributes
 {
     // Code may add an attribute to some requests only.
@@ -18,6 +18,7 @@ internal sealed class MissingAttributes
     private static readonly string[] OtherHeaders = ["authorization", "cookie", "origin", "apikey", "api-key", "user-agent", "referer"];
 
     private readonly AttributeSource _source;
+    private readonly SetupLog _log;
     private readonly Dictionary<string, Suspect> _named;
     private readonly Suspect[] _matched;
     private readonly Lazy<bool> _isOnlyUse;
@@ -25,9 +26,10 @@ internal sealed class MissingAttributes
     // Requests share the work on many rules. A lost update only repeats some of it.
     private int _next;
 
-    public MissingAttributes(RuleSet rules, AttributeSource source)
+    public MissingAttributes(RuleSet rules, AttributeSource source, SetupLog log)
     {
         Rules = rules;
+        _log = log;
         _source = source;
         var limits = rules.Rules.Where(rule => rule is { Mode: not RuleMode.Off, Limit: not QueueSpec }).Take(MostRules).ToList();
         var matching = limits.FindAll(rule => !rules.AsMatched(rule).OnlyByName);
@@ -44,21 +46,20 @@ internal sealed class MissingAttributes
     /// <param name="request">The request's attributes.</param>
     /// <param name="headers">Its headers; null if they are unknown.</param>
     /// <param name="asked">The rules that it asks. Null stands for all that match.</param>
-    /// <param name="warn">Receives a sentence with the fix.</param>
-    public void Check(in Attributes request, IHeaderDictionary? headers, ReadOnlySpan<string?> asked, Action<string> warn)
+    public void Check(in Attributes request, IHeaderDictionary? headers, ReadOnlySpan<string?> asked)
     {
         foreach (var rule in asked)
         {
             if (rule is not null)
             {
-                Check(_named.GetValueOrDefault(rule), request, headers, warn);
+                Check(_named.GetValueOrDefault(rule), request, headers);
                 continue;
             }
 
             var first = _next;
             for (var i = 0; i < Math.Min(_matched.Length, MostForOneRequest); i++)
             {
-                Check(_matched[(first + i) % _matched.Length], request, headers, warn);
+                Check(_matched[(first + i) % _matched.Length], request, headers);
             }
 
             if (_matched.Length > MostForOneRequest)
@@ -94,15 +95,15 @@ internal sealed class MissingAttributes
         return new(rule.Id, isNamed, missing, [.. conditions]);
     }
 
-    private void Check(Suspect? suspect, in Attributes request, IHeaderDictionary? headers, Action<string> warn)
+    private void Check(Suspect? suspect, in Attributes request, IHeaderDictionary? headers)
     {
         if (suspect is { IsCleared: false } && suspect.IsMeantFor(request))
         {
-            Judge(suspect, request, headers, warn);
+            Judge(suspect, request, headers);
         }
     }
 
-    private void Judge(Suspect suspect, Attributes request, IHeaderDictionary? headers, Action<string> warn)
+    private void Judge(Suspect suspect, Attributes request, IHeaderDictionary? headers)
     {
         if (suspect.NextMissing(name => request.Find(name) is not null || _source.HasNamed(name)) is not { } name)
         {
@@ -113,18 +114,23 @@ internal sealed class MissingAttributes
         var isProven = suspect.CountRequest() >= RequestsAsProof;
         var similar = Nearest.Of(name, request.Select(attribute => attribute.Name).Concat(_source.Names));
         var isShown = headers?.ContainsKey(name) == true || IsMisspelled(name, similar);
-        var isMistake = isShown || ((isProven || !_source.MayAdd(name)) && IsLikely(suspect, name));
-        if (!isMistake && !isProven)
-        {
-            return;
-        }
-
-        var isFirst = suspect.TryClear();
-        if (isFirst && isMistake)
+        var isMissing = isProven || !_source.MayAdd(name);
+        var isMistake = isShown || (isMissing && IsLikely(suspect, name));
+        if (isMistake && suspect.TryClear())
         {
             var effect = suspect.IsNamed ? "counts these requests together" : "limits none of these requests";
             var hint = similar is null ? "" : $" Did you mean '{ShownText.Of(similar)}'?";
-            warn($"The rule '{suspect.Rule}' {effect}, because they lack the attribute '{name}'; {_source.FixOf(name)}.{hint}");
+            _log.Warn($"The rule '{suspect.Rule}' {effect}, because they lack the attribute '{name}'; {_source.FixOf(name)}.{hint}");
+        }
+        else if (isMissing && !isMistake)
+        {
+            _log.Inform($"The rule '{suspect.Rule}' limits no HTTP requests here, because they lack the attribute '{name}'. "
+                + $"If it is meant for them: {_source.FixOf(name)}.");
+        }
+
+        if (isProven)
+        {
+            suspect.TryClear();
         }
     }
 

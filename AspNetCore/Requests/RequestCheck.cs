@@ -40,7 +40,7 @@ internal sealed class RequestCheck(
         if (rules is not null)
         {
             var joinsQueues = _options.MaxWait == TimeSpan.Zero && parts.HasMiddleware;
-            log.Watch(rules, name: "", Describe, joinsQueues)?.Check(attributes, context.Request.Headers, asked, log.Warn);
+            log.Watch(rules, name: "", Describe, joinsQueues)?.Check(attributes, context.Request.Headers, asked);
         }
     }
 

@@ -11,24 +11,22 @@ internal sealed partial class SetupLog
 {
     private const int MostSources = 100;
     private const int MostWarnings = 1_000;
+    private const int MostDoubts = 20;
 
     private readonly ConcurrentDictionary<string, MissingAttributes> _sources = new(StringComparer.Ordinal);
     private int _count;
 
     public SetupLog(ILogger<SetupLog> log)
     {
-        var told = new ConcurrentDictionary<string, bool>(StringComparer.Ordinal);
-        Warn = fault =>
-        {
-            if (told.Count < MostWarnings && told.TryAdd(fault, true))
-            {
-                LogFault(log, fault);
-            }
-        };
+        Warn = Once(fault => LogFault(log, fault), MostWarnings);
+        Inform = Once(doubt => LogDoubt(log, doubt), MostDoubts);
     }
 
     /// <summary>Logs a sentence, unless it has been logged before.</summary>
     public Action<string> Warn { get; }
+
+    /// <summary>Does the same for a setup that may be intended, so that it gets no warning.</summary>
+    public Action<string> Inform { get; }
 
     /// <summary>Checks a request that asks one rule, or all that match.</summary>
     /// <param name="rules">The rules in force.</param>
@@ -40,7 +38,7 @@ internal sealed partial class SetupLog
         RuleSet rules, in ThrottleRequest request, IHeaderDictionary? headers, string name, Func<RuleSet, AttributeSource> describe)
     {
         var joinsQueues = request.Rule is null && request.MaxWait == TimeSpan.Zero;
-        Watch(rules, name, describe, joinsQueues)?.Check(request.Attributes, headers, [request.Rule], Warn);
+        Watch(rules, name, describe, joinsQueues)?.Check(request.Attributes, headers, [request.Rule]);
     }
 
     /// <summary>Returns the check for the requests of a source; null if there are too many sources.</summary>
@@ -67,9 +65,24 @@ internal sealed partial class SetupLog
             Warn(warning);
         }
 
-        return _sources[name] = new(rules, source);
+        return _sources[name] = new(rules, source, this);
+    }
+
+    private static Action<string> Once(Action<string> write, int most)
+    {
+        var told = new ConcurrentDictionary<string, bool>(StringComparer.Ordinal);
+        return sentence =>
+        {
+            if (told.Count < most && told.TryAdd(sentence, true))
+            {
+                write(sentence);
+            }
+        };
     }
 
     [LoggerMessage(1, LogLevel.Warning, "{Fault}")]
     private static partial void LogFault(ILogger log, string fault);
+
+    [LoggerMessage(2, LogLevel.Information, "{Doubt}")]
+    private static partial void LogDoubt(ILogger log, string doubt);
 }

@@ -2,6 +2,7 @@ using System.Net;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.HttpOverrides;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Throttle.AspNetCore.Requests;
 using Throttle.Core;
 using Throttle.Core.Rules;
@@ -89,6 +90,23 @@ public sealed class SetupWarningTests
         AssertLogged(app, null);
         await app.AskAsync("/named");
         AssertLogged(app, "The rule 'named' counts these requests together");
+    }
+
+    [Fact]
+    public async Task Attribute_OfARuleThatOtherCodeMayAsk_IsNamedOnceWithoutAWarning()
+    {
+        using var all = new LoggedWarnings { Level = LogLevel.Information };
+        await using var app = await TemplateApp.StartAsync(
+            services => services.AddSingleton<ILoggerProvider>(all)
+                .AddThrottle(Twice("path", "/**"), LimitBy.SlidingLog("jobs", 2, "1h", "tenant")).AddThrottleMiddleware(),
+            app => app.UseThrottle(),
+            new() { ApplicationName = typeof(SetupWarningTests).Assembly.GetName().Name });
+
+        await app.StatusesAsync(3, "/");
+
+        AssertLogged(app, null);
+        var line = Assert.Single(all.Lines, line => line.StartsWith("The rule 'jobs'", StringComparison.Ordinal));
+        Assert.Contains("they lack the attribute 'tenant'. If it is meant for them: for a header call", line, StringComparison.Ordinal);
     }
 
     [Fact]
