@@ -104,7 +104,7 @@ public sealed class SetupWarningTests
 
         await app.StatusesAsync(3, "/");
 
-        AssertLogged(app, null);
+        Assert.False(app.Log.Contains("'jobs'"));
         var line = Assert.Single(all.Lines, line => line.StartsWith("The rule 'jobs'", StringComparison.Ordinal));
         Assert.Contains("they lack the attribute 'tenant'. If it is meant for them: for a header call", line, StringComparison.Ordinal);
     }
