@@ -1,5 +1,6 @@
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
+using Throttle.Core.Rules.Matching;
 using Throttle.Core.Time;
 
 namespace Throttle.Core.Engine;
@@ -37,7 +38,8 @@ internal sealed class KeySpellings(KeyOverrides overrides, MonotonicClock clock)
             return normal;
         }
 
-        if (HasOwnOverride(normal, written))
+        var wouldWidenExemption = IsExempt(normal) && !IsExempt(own) && IsPathGuessed(normal.Rule, request, seen);
+        if (wouldWidenExemption || HasOwnOverride(normal, written))
         {
             return own;
         }
@@ -61,6 +63,13 @@ internal sealed class KeySpellings(KeyOverrides overrides, MonotonicClock clock)
 
         return false;
     }
+
+    /// <summary>Whether the key has another path than the request, although the backend may tell the two apart.</summary>
+    private static bool IsPathGuessed(Rule rule, Attributes request, Attributes seen) =>
+        (request.Spellings & OtherSpellings.OfPaths) != OtherSpellings.None
+        && rule.Key.Any(part => Spelling.IsPath(part.Attribute) && request.Find(part.Attribute) != seen.Find(part.Attribute));
+
+    private static bool IsExempt(in BucketCall call) => call.Rule is { Override: not null, Limit: UnlimitedSpec };
 
     /// <summary>A bucket that refills within a minute is not worth a further message, and a shadow rule must not delay a request.</summary>
     private static bool MayBeStored(in BucketCall call)
@@ -88,6 +97,17 @@ internal sealed class KeySpellings(KeyOverrides overrides, MonotonicClock clock)
         return pattern.Kind == KeyPatternKind.Whole ? int.MaxValue : pattern.Text.Length;
     }
 
+    /// <summary>
+    /// Whether an override itself has the other spelling. If that is in the text of its star, a client could vary it: <c>/login;1.css</c>
+    /// must get no bucket from <c>*.css</c>.
+    /// </summary>
+    private static bool NamesSpelling(KeyOverride found, string written, string normal) => KeyPattern.Of(found.Key) switch
+    {
+        { Kind: KeyPatternKind.Start } start => normal.EndsWith(written[start.Text.Length..], StringComparison.Ordinal),
+        { Kind: KeyPatternKind.End } end => normal.StartsWith(written[..^end.Text.Length], StringComparison.Ordinal),
+        _ => true,
+    };
+
     /// <summary>Whether an override of the rule or of a target names the written key, and outranks that of the normal one.</summary>
     private bool HasOwnOverride(in BucketCall normal, string written)
     {
@@ -97,7 +117,12 @@ internal sealed class KeySpellings(KeyOverrides overrides, MonotonicClock clock)
             var rule = normal.Set.Rules[index];
             var own = overrides.Find(rule, written, now)?.Override;
             var shared = overrides.Find(rule, normal.Key, now)?.Override;
-            if (own is not null && own.Key != shared?.Key && RankOf(own) >= RankOf(shared))
+            if (own is null || own.Key == shared?.Key || RankOf(own) < RankOf(shared))
+            {
+                continue;
+            }
+
+            if (own.Limit is BlockSpec || NamesSpelling(own, written, normal.Key))
             {
                 return true;
             }

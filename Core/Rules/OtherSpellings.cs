@@ -31,6 +31,9 @@ internal enum OtherSpellings : byte
     /// <summary>The scheme of credentials in an attribute that is not named <c>authorization</c>. An alias has its normal spelling.</summary>
     RenamedCredentials = 32,
 
+    /// <summary>The differences in a path that some backends ignore, and others do not.</summary>
+    OfPaths = PathCase | LastSlash | Parameters,
+
     /// <summary>The differences that any backend may ignore.</summary>
-    All = PathCase | LastSlash | Parameters | Aliases,
+    All = OfPaths | Aliases,
 }

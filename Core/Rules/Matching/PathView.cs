@@ -4,7 +4,7 @@ namespace Throttle.Core.Rules.Matching;
 
 /// <summary>Finds the spelling of a request's path that a rule counts, and the parameters in it.</summary>
 /// <remarks>
-/// The path loses its <c>;parameters</c> and its last slash, unless a pattern needs them. It keeps its case, except in a pattern's own text.
+/// The path loses its <c>;parameters</c> and its last slash, unless a pattern needs them. Only a pattern's own text changes its case.
 /// </remarks>
 /// <param name="attribute">The name of the path.</param>
 /// <param name="patterns">The rule's patterns for it.</param>
@@ -65,26 +65,25 @@ internal sealed class PathView(string attribute, IEnumerable<string> patterns)
     {
         var anyCase = request.Spellings.HasFlag(OtherSpellings.PathCase) || request.Ignores.HasFlag(IgnoredSpelling.PathCase);
         var anyEnd = request.Spellings.HasFlag(OtherSpellings.LastSlash) || request.Ignores.HasFlag(IgnoredSpelling.LastSlash);
-        if (!anyEnd || path.Length <= 1)
-        {
-            return ReadInAnyCase(path, anyCase, parameters);
-        }
-
-        var shorter = WithoutLastSlash(path);
-        return ReadInAnyCase(shorter, anyCase, parameters) ?? ReadInAnyCase($"{shorter}/", anyCase, parameters);
+        var hasTwoEnds = anyEnd && path.Length > 1;
+        path = hasTwoEnds ? WithoutLastSlash(path) : path;
+        var read = Read(path, hasTwoEnds, StringComparison.Ordinal, parameters);
+        return read is null && anyCase ? Read(path, hasTwoEnds, StringComparison.OrdinalIgnoreCase, parameters) : read;
     }
 
-    private string? ReadInAnyCase(string path, bool anyCase, List<(string Name, string Value)> parameters)
+    private string? Read(string path, bool mayAddSlash, StringComparison comparison, List<(string Name, string Value)> parameters)
     {
-        var read = Read(path, StringComparison.Ordinal, parameters);
-        return read is null && anyCase ? Read(path, StringComparison.OrdinalIgnoreCase, parameters) : read;
-    }
-
-    private string? Read(string path, StringComparison comparison, List<(string Name, string Value)> parameters)
-    {
+        string? withSlash = null;
         foreach (var template in _templates)
         {
-            if (template.Read(path, comparison, parameters) is { } read)
+            var read = template.Read(path, comparison, parameters);
+            if (read is null && mayAddSlash)
+            {
+                withSlash ??= $"{path}/";
+                read = template.Read(withSlash, comparison, parameters);
+            }
+
+            if (read is not null)
             {
                 return read;
             }

@@ -5,8 +5,6 @@ namespace Throttle.Core.Rules.Matching;
 /// <summary>Knows which differences in spelling the conditions of a set can notice. Most requests then need only one reading.</summary>
 internal sealed class TestedSpellings
 {
-    private const OtherSpellings OfPaths = OtherSpellings.PathCase | OtherSpellings.LastSlash | OtherSpellings.Parameters;
-
     private readonly FrozenSet<string> _attributes;
     private readonly string[] _paths;
 
@@ -32,7 +30,7 @@ internal sealed class TestedSpellings
     public OtherSpellings Of(in Attributes request)
     {
         var noticed = HasTestedAlias(request) ? OtherSpellings.Aliases : OtherSpellings.None;
-        if ((request.Spellings & OfPaths) == OtherSpellings.None)
+        if ((request.Spellings & OtherSpellings.OfPaths) == OtherSpellings.None)
         {
             return noticed;
         }

@@ -50,6 +50,16 @@ public sealed class OtherSpellingTests
         Assert.Equal(key, new RuleSet([Limit("limit") with { Key = ["path"] }]).Explain(Request(path))[0].Key);
 
     [Theory]
+    [InlineData("/t/acme/")]
+    [InlineData("/t/acme")]
+    public void Parameter_OfTheFirstOfTwoPatterns_IsFoundWithAnyEnd(string path)
+    {
+        var rules = new RuleSet([Limit("limit", new Condition("path", ["/t/{tenant}/**", "/**"])) with { Key = ["tenant"] }]);
+
+        Assert.Equal("acme", rules.Explain(Request(path))[0].Key);
+    }
+
+    [Theory]
     [InlineData("/export/", 1)]
     [InlineData("/export/;x", 1)]
     [InlineData("/export", 1)]

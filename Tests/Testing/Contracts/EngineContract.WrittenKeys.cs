@@ -108,6 +108,37 @@ public abstract partial class EngineContract
         Assert.False((await engine.Throttle.AcquireAsync(Spelled(name, other))).IsAllowed);
     }
 
+    [Theory]
+    [InlineData("authorization", "bearer *", "bearer T", true)]
+    [InlineData("authorization", "bearer *", "bearer   T", false)]
+    [InlineData("authorization", "Bearer T", "bearer T", true)]
+    [InlineData("path", "*/", "/a/", true)]
+    [InlineData("path", "*.css", "/a.css", true)]
+    [InlineData("path", "*.css", "/login;.css", false)]
+    [InlineData("path", "/files/*", "/files/a;1/", true)]
+    [InlineData("path", "/health", "/health/", false)]
+    [InlineData("path", "/health", "/health;x", false)]
+    public async Task Exemption_ByAnOverride_IsNeitherLostNorWidened(string name, string exempt, string value, bool isExempt)
+    {
+        await using var engine = await StartAsync(LimitBy.SlidingLog("api", 1, "1d", name));
+        await OverrideAsync(engine, exempt, new UnlimitedSpec());
+
+        Assert.True((await engine.Throttle.AcquireAsync(Spelled(name, value))).IsAllowed);
+        Assert.Equal(isExempt, (await engine.Throttle.AcquireAsync(Spelled(name, value))).IsAllowed);
+    }
+
+    [Fact]
+    public async Task Override_ThatOnlyAParameterMatches_GivesNoBucketButStillBlocks()
+    {
+        await using var engine = await StartAsync(LimitBy.TokenBucket("api", 1, "1/h", "path"));
+        await OverrideAsync(engine, "*.css", Hourly(7));
+        await OverrideAsync(engine, "*.php", new BlockSpec());
+
+        Assert.Equal(("/login", true), KeyAndOutcome(await engine.Throttle.AcquireAsync(Spelled("path", "/login;1.css"))));
+        Assert.Equal(("/login", false), KeyAndOutcome(await engine.Throttle.AcquireAsync(Spelled("path", "/login;2.css"))));
+        Assert.False((await engine.Throttle.AcquireAsync(Spelled("path", "/other;.php"))).IsAllowed);
+    }
+
     private static ThrottleRequest Spelled(string name, string value) => new(new Attributes(name, value).WithSpellings(OtherSpellings.All));
 
     private static (string Key, bool IsAllowed) KeyAndOutcome(Decision decision) => (decision.Key, decision.IsAllowed);
