@@ -2,7 +2,6 @@ using System.Collections;
 using System.Runtime.CompilerServices;
 using Throttle.Core.Rules;
 using Throttle.Core.Rules.Matching;
-using Throttle.Core.Text;
 
 namespace Throttle.Core;
 
@@ -61,16 +60,16 @@ public readonly struct Attributes : IReadOnlyCollection<(string Name, string Val
     public int Count { get; }
 
     /// <summary>The spelling differences that rule patterns ignore; none unless <see cref="Ignoring"/> was called.</summary>
-    public IgnoredSpelling Ignores { get; private init; }
+    public IgnoredSpelling Ignores { get; internal init; }
 
     /// <summary>Whether long values are shortened in bucket keys; see <see cref="BoundInKeys"/>.</summary>
     internal bool AreBoundInKeys { get; private init; }
 
     /// <summary>The differences in spelling under which the request also counts.</summary>
-    internal OtherSpellings Spellings { get; private init; }
+    internal OtherSpellings Spellings { get; init; }
 
-    /// <summary>Whether a condition also holds by an alias. That is true only in a reading; see <see cref="AsReading"/>.</summary>
-    internal bool MatchesAliases { get; private init; }
+    /// <summary>Whether a condition also holds by an alias. That is true only in a reading; see <see cref="Readings"/>.</summary>
+    internal bool MatchesAliases { get; init; }
 
     /// <summary>
     /// Other values of attributes that lead to the same handler, such as a path without its base. They are as written, whatever
@@ -218,44 +217,6 @@ public readonly struct Attributes : IReadOnlyCollection<(string Name, string Val
         return new Attributes(all, Count, this) { Spellings = flags };
     }
 
-    /// <summary>Returns the reading of an application that ignores some of the <see cref="Spellings"/>.</summary>
-    internal Attributes AsReading(OtherSpellings ignored)
-    {
-        var ofPath = ignored.HasFlag(OtherSpellings.PathCase) ? IgnoredSpelling.PathCase : IgnoredSpelling.None;
-        ofPath |= ignored.HasFlag(OtherSpellings.LastSlash) ? IgnoredSpelling.LastSlash : IgnoredSpelling.None;
-        var reading = ofPath == IgnoredSpelling.None ? this : Ignoring(Ignores | ofPath);
-        var addsSlash = ofPath.HasFlag(IgnoredSpelling.LastSlash) && !Ignores.HasFlag(IgnoredSpelling.LastSlash) && !HasLastSlash();
-        return reading with
-        {
-            Ignores = addsSlash ? reading.Ignores | Spelling.StarNeedsSlash : reading.Ignores,
-            MatchesAliases = ignored.HasFlag(OtherSpellings.Aliases),
-            Spellings = Spellings & ~OtherSpellings.Parameters,
-        };
-    }
-
-    /// <summary>Returns the request as a servlet container reads it; null if that is no other reading.</summary>
-    internal Attributes? WithoutPathParameters()
-    {
-        if (!Spellings.HasFlag(OtherSpellings.Parameters))
-        {
-            return null;
-        }
-
-        (string Name, string Value)[]? changed = null;
-        for (var i = 0; i < Count + Aliases.Length; i++)
-        {
-            var (name, value) = _all is null ? _first : _all[i];
-            if (Spelling.IsPath(name) && value.Contains(';', StringComparison.Ordinal))
-            {
-                changed ??= CopyAll();
-                var bare = PathText.WithoutDots(PathText.WithSingleSlashes(PathText.WithoutParameters(value)));
-                changed[i].Value = i < Count ? Spelling.OfValue(name, bare, Ignores) : bare;
-            }
-        }
-
-        return changed is null ? null : new Attributes(changed, Count, this);
-    }
-
     /// <summary>Returns other attributes, which are compared and put into keys like these, but have no other spellings.</summary>
     internal Attributes WithValues((string Name, string Value)[] items) =>
         new(items, items.Length, this) { Spellings = OtherSpellings.None };
@@ -265,19 +226,6 @@ public readonly struct Attributes : IReadOnlyCollection<(string Name, string Val
         new Attributes([.. first, .. CopyAll()], first.Length + Count, this).Ignoring(Ignores);
 
     private (string Name, string Value)[] CopyAll() => _all is not null ? [.. _all] : Count == 0 ? [] : [_first];
-
-    private bool HasLastSlash()
-    {
-        for (var i = 0; i < Count; i++)
-        {
-            if (this[i].Value.EndsWith('/') && Spelling.IsPath(this[i].Name))
-            {
-                return true;
-            }
-        }
-
-        return false;
-    }
 
     private bool AgreesWith(in Attributes other)
     {
