@@ -6,7 +6,7 @@ using Throttle.Core.Rules;
 
 namespace Throttle.AspNetCore.Requests;
 
-/// <summary>Finds the other paths, methods, routes and credentials by which a request would reach its handler in this application.</summary>
+/// <summary>Finds the other paths, methods, routes and credentials by which a request would reach its handler.</summary>
 internal static class RequestAliases
 {
     private const string Credentials = "authorization";
@@ -109,7 +109,8 @@ internal static class RequestAliases
     }
 
     /// <summary>Adds the path with the first base, and then without any. Requests with and without a base get the same two.</summary>
-    private static void AddWithFirstBase(List<(string Name, string Value)> aliases, HttpRequest request, PathString path, PathString[] bases)
+    private static void AddWithFirstBase(
+        List<(string Name, string Value)> aliases, HttpRequest request, PathString path, PathString[] bases)
     {
         var bare = path;
         foreach (var pathBase in request.PathBase.HasValue ? [] : bases)

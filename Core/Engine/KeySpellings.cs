@@ -8,7 +8,7 @@ namespace Throttle.Core.Engine;
 /// <summary>Chooses between the normal key of a request and its written key, as far as that needs no bucket.</summary>
 internal sealed class KeySpellings(KeyOverrides overrides, MonotonicClock clock)
 {
-    /// <summary>Returns the call for the key that an override decides, or else one that may have a <see cref="BucketCall.WrittenKey"/>.</summary>
+    /// <summary>Returns the call that an override decides, or else one that may have a <see cref="BucketCall.WrittenKey"/>.</summary>
     /// <param name="normal">The call with the normal key.</param>
     /// <param name="request">The attributes of the request.</param>
     /// <param name="seen">The attributes that have made the normal key.</param>

@@ -65,7 +65,8 @@ public sealed partial class ThrottleEngine : ICallSpacing, IClockedThrottle
     }
 
     /// <summary>Returns the grants that a request got at an instant. A start takes no permits, so an unknown key may be guessed.</summary>
-    private async ValueTask<List<CallGrant>> FindGrantedAsync(ThrottleRequest request, DateTimeOffset at, CancellationToken cancellationToken)
+    private async ValueTask<List<CallGrant>> FindGrantedAsync(
+        ThrottleRequest request, DateTimeOffset at, CancellationToken cancellationToken)
     {
         var grant = new Grant(1, at.UtcTicks);
         var chosen = await _writtenKeys.MatchAsync(request, isFree: false, cancellationToken).ConfigureAwait(false);

@@ -28,7 +28,7 @@ internal enum OtherSpellings : byte
     /// <summary>The differences between a value and its <see cref="Attributes.Aliases"/>.</summary>
     Aliases = 16,
 
-    /// <summary>The scheme of credentials in an attribute that is not named <c>authorization</c>. An alias has its normal spelling.</summary>
+    /// <summary>The scheme of credentials under another name than <c>authorization</c>. An alias has its normal spelling.</summary>
     RenamedCredentials = 32,
 
     /// <summary>The differences in a path that some backends ignore, and others do not.</summary>

@@ -50,7 +50,8 @@ internal sealed class EnvoyService(
     }
 
     /// <summary>Keeps a respelled descriptor on the bucket of its own spelling while that has hits, as rules do with their keys.</summary>
-    private async ValueTask KeepWrittenKeysAsync(EnvoyConfig config, EnvoyRequest request, EnvoyPlan plan, CancellationToken cancellationToken)
+    private async ValueTask KeepWrittenKeysAsync(
+        EnvoyConfig config, EnvoyRequest request, EnvoyPlan plan, CancellationToken cancellationToken)
     {
         for (var i = 0; i < plan.Matches.Length; i++)
         {

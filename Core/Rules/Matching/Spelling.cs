@@ -26,7 +26,7 @@ internal static class Spelling
     /// <summary>Whether an attribute holds a user agent, whose slashes separate no segments.</summary>
     public static bool IsUserAgent(string attribute) => attribute is "agent" or "user-agent" or "User-Agent" or "request.useragent";
 
-    /// <summary>Whether an attribute holds a route. A client cannot spell it, so its aliases count in every reading, also for exemptions.</summary>
+    /// <summary>Whether an attribute holds a route. A client cannot spell it, so its aliases also count for exemptions.</summary>
     public static bool IsRoute(string attribute) => attribute is "route";
 
     /// <summary>Whether an attribute holds a route that patterns match in any case. Its value keeps its case in keys.</summary>

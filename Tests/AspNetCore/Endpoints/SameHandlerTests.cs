@@ -49,11 +49,11 @@ public sealed class SameHandlerTests
             app.MapGet("/{tenant}/orders", () => "in");
         }
 
-        await using var app =
-            await StartAsync(Twice("path", pattern, attribute), isBeforeThrottle ? UseBase : null, after: isBeforeThrottle ? null : UseBase);
+        await using var app = await StartAsync(
+            Twice("path", pattern, attribute), isBeforeThrottle ? UseBase : null, after: isBeforeThrottle ? null : UseBase);
 
-        Assert.Equal(
-            $"{Shared} 200", await app.AskAsync("/acme/orders", "/identity/acme/orders", "/IDENTITY/acme/orders/", "/acme/orders", "/identity/b/orders"));
+        Assert.Equal(Shared, await app.AskAsync("/acme/orders", "/identity/acme/orders", "/IDENTITY/acme/orders/", "/acme/orders"));
+        Assert.Equal("200", await app.AskAsync("/identity/other/orders"));
         Assert.Equal(0, (await app.Throttle.InspectAsync("twice", key))!.Value.Limiter.Remaining);
     }
 
