@@ -23,8 +23,9 @@ public static class ThrottleConsoleEndpointExtensions
         ArgumentNullException.ThrowIfNull(prefix);
         var services = endpoints.ServiceProvider.GetService<ConsoleServices>()
             ?? throw new InvalidOperationException("MapThrottleConsole lacks its services; call builder.Services.AddThrottleConsole().");
-        var group = endpoints.MapGroup(prefix);
-        ConsoleEndpoints.Map(new OverlayRoutes(group, services.Provider), prefix);
+        var guard = new ConsoleGuard(services.Provider, prefix);
+        var group = guard.MapGroup(endpoints);
+        ConsoleEndpoints.Map(new OverlayRoutes(group, services.Provider));
         return group;
     }
 }

@@ -24,14 +24,11 @@ internal sealed class ConsoleEndpoints(IServiceProvider services)
     private readonly NodeHealth _health = ActivatorUtilities.CreateInstance<NodeHealth>(services);
 
     /// <param name="routes">The routes below the prefix, with the <see cref="ConsoleServices"/>.</param>
-    /// <param name="prefix">The prefix, for messages.</param>
-    public static void Map(IEndpointRouteBuilder routes, string prefix)
+    public static void Map(IEndpointRouteBuilder routes)
     {
         var own = new ConsoleEndpoints(routes.ServiceProvider);
-        var guard = new ConsoleGuard(routes.ServiceProvider, prefix);
         var all = routes.MapGroup("").ExcludeFromDescription().DisableValidation();
         all.WithMetadata(new OutputCacheAttribute { NoStore = true });
-        ((IEndpointConventionBuilder)all).Finally(guard.AddTo);
         all.MapMethods("", ApiRoutes.Reading, RedirectAsync);
         ConsoleFiles.Map(all.MapGroup("/console"));
 

@@ -16,7 +16,7 @@ namespace Throttle.Server.Applications;
 
 /// <summary>Does for each endpoint in an application what the server's middleware does, and keeps an unprotected console closed.</summary>
 /// <param name="services">The <see cref="ConsoleServices"/>.</param>
-/// <param name="prefix">The prefix of the console, for messages.</param>
+/// <param name="prefix">The prefix of the console.</param>
 internal sealed partial class ConsoleGuard(IServiceProvider services, string prefix)
 {
     private readonly ExceptionProblems _problems = new(problems: null, services.GetRequiredService<ILogger<ExceptionProblems>>());
@@ -26,38 +26,17 @@ internal sealed partial class ConsoleGuard(IServiceProvider services, string pre
         $"Throttle's console is closed. Open it with MapThrottleConsole(\"{prefix}\").RequireAuthorization(\"YOUR-POLICY\"), "
         + "or with AllowAnonymous() if something else protects it.";
 
-    /// <summary>Completes an endpoint that has the conventions of the application.</summary>
-    public void AddTo(EndpointBuilder endpoint)
+    /// <summary>Returns a group whose endpoints are guarded after all its conventions have run, also those of <c>Finally</c>.</summary>
+    public RouteGroupBuilder MapGroup(IEndpointRouteBuilder routes)
     {
-        // Names must be unique in the whole application, and the policies for tokens do not exist there.
-        Remove<IEndpointNameMetadata>(endpoint);
-        Remove<IRouteNameMetadata>(endpoint);
-        Remove<TokenScopeAttribute>(endpoint);
-        var innermost = endpoint.Metadata.LastOrDefault(item => item is IAllowAnonymous || IsRestriction(item));
-        if (innermost is not IAllowAnonymous)
-        {
-            // In ASP.NET Core, AllowAnonymous on an enclosing group would silently cancel the console's own policy.
-            Remove<IAllowAnonymous>(endpoint);
-        }
-
-        // A bare policy or requirement opens nothing: only IAuthorizeData makes ASP.NET Core check that authorization has run.
-        if (!endpoint.Metadata.Any(item => item is IAuthorizeData or IAllowAnonymous))
-        {
-            Close(endpoint);
-            return;
-        }
-
-        var next = endpoint.RequestDelegate!;
-        var checks = endpoint.Metadata.OfType<RequestChecks>().LastOrDefault();
-        endpoint.RequestDelegate = context => PassAsync(context, checks, next);
+        // In the metadata, the guard separates the conventions of enclosing groups from those of the console.
+        var guarded = routes.MapGroup(prefix).WithMetadata(this);
+        ((IEndpointConventionBuilder)guarded).Finally(AddTo);
+        return guarded.MapGroup("");
     }
 
-    /// <summary>
-    /// The authorization middleware reads all three kinds. <c>RequireAuthorization</c> with a policy or a builder adds no
-    /// <see cref="IAuthorizeData"/> if an enclosing group has some.
-    /// </summary>
-    private static bool IsRestriction(object metadata) =>
-        metadata is IAuthorizeData or AuthorizationPolicy or IAuthorizationRequirementData;
+    private static bool EndsAnonymous(IEnumerable<object> metadata) =>
+        metadata.LastOrDefault(item => item is IAllowAnonymous || CancelledPolicy.IsRestriction(item)) is IAllowAnonymous;
 
     private static void Remove<T>(EndpointBuilder endpoint)
     {
@@ -86,6 +65,39 @@ internal sealed partial class ConsoleGuard(IServiceProvider services, string pre
 
     [LoggerMessage(1, LogLevel.Warning, "{Reason}")]
     private static partial void LogClosed(ILogger log, string reason);
+
+    /// <summary>Completes an endpoint that has the conventions of the application.</summary>
+    private void AddTo(EndpointBuilder endpoint)
+    {
+        // Names must be unique in the whole application, and the policies for tokens do not exist there.
+        Remove<IEndpointNameMetadata>(endpoint);
+        Remove<IRouteNameMetadata>(endpoint);
+        Remove<TokenScopeAttribute>(endpoint);
+        var isOpen = EndsAnonymous(endpoint.Metadata);
+        var isOpenByItself = EndsAnonymous(endpoint.Metadata.SkipWhile(item => item != this));
+        Remove<ConsoleGuard>(endpoint);
+        if (!isOpen)
+        {
+            // In ASP.NET Core, AllowAnonymous on an enclosing group would silently cancel the console's own policy.
+            Remove<IAllowAnonymous>(endpoint);
+        }
+
+        // A bare policy or requirement opens nothing: only IAuthorizeData makes ASP.NET Core check that authorization has run.
+        if (!endpoint.Metadata.Any(item => item is IAuthorizeData or IAllowAnonymous))
+        {
+            Close(endpoint);
+            return;
+        }
+
+        var next = endpoint.RequestDelegate!;
+        var checks = endpoint.Metadata.OfType<RequestChecks>().LastOrDefault();
+        endpoint.RequestDelegate = context => PassAsync(context, checks, next);
+        if (!isOpenByItself)
+        {
+            var waived = isOpen ? endpoint.Metadata.Count(CancelledPolicy.IsRestriction) : 0;
+            endpoint.RequestDelegate = new CancelledPolicy(endpoint.RequestDelegate, waived).PassAsync;
+        }
+    }
 
     private void Close(EndpointBuilder endpoint)
     {

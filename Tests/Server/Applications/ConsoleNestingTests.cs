@@ -21,6 +21,12 @@ public sealed class ConsoleNestingTests
         new("bare-requirement", Effect.AddsRequirement, builder => builder.WithMetadata(new OperatorRequirement())),
     ];
 
+    private static readonly Convention[] FinallyConventions =
+    [
+        new("last-anonymous", Effect.Opens, builder => AddFinally(builder, new AllowAnonymousAttribute())),
+        new("last-name", Effect.Authorizes, builder => AddFinally(builder, new AuthorizeAttribute("Operators"))),
+    ];
+
     private enum Effect
     {
         None,
@@ -45,6 +51,37 @@ public sealed class ConsoleNestingTests
         await LogInAsync(app, "olga");
         Assert.Empty(await FindWrongAnswersAsync(app, nestings, statusUnderPolicy: 200));
     }
+
+    [Theory]
+    [InlineData("none", "last-anonymous", "name", true)]
+    [InlineData("last-anonymous", "none", "policy", true)]
+    [InlineData("last-anonymous", "attribute", "none", true)]
+    [InlineData("last-anonymous", "name", "bare-requirement", true)]
+    [InlineData("anonymous", "none", "last-name", true)]
+    [InlineData("anonymous", "last-name", "none", true)]
+    [InlineData("last-anonymous", "none", "last-name", true)]
+    [InlineData("last-anonymous", "name", "anonymous", false)]
+    [InlineData("none", "last-name", "anonymous", false)]
+    [InlineData("none", "name", "last-anonymous", false)]
+    public async Task Console_UnderFinallyConventions_KeepsItsOwnChoice(string outer, string inner, string own, bool isProtected)
+    {
+        var known = Conventions.Concat(FinallyConventions).ToDictionary(convention => convention.Name, StringComparer.Ordinal);
+        await using var app = new ConsoleApplication { Map = web => Map(web, [known[outer], known[inner], known[own]]) };
+        await app.StartAsync(user: null);
+        var path = $"/{outer}/{inner}/{own}/v1/rules";
+
+        using var ofVisitor = await app.SendAsync("GET", path);
+        await LogInAsync(app, "customer");
+        using var ofCustomer = await app.SendAsync("GET", path);
+        await LogInAsync(app, "olga");
+        using var ofOperator = await app.SendAsync("GET", path);
+
+        int[] expected = isProtected ? [401, 403, 200] : [200, 200, 200];
+        Assert.Equal(expected, new[] { ofVisitor, ofCustomer, ofOperator }.Select(answer => (int)answer.StatusCode));
+    }
+
+    private static void AddFinally(IEndpointConventionBuilder builder, object metadata) =>
+        builder.Finally(endpoint => endpoint.Metadata.Add(metadata));
 
     /// <summary>The outermost group needs one convention of each effect, because only its presence counts.</summary>
     private static List<Convention[]> NestingsAround(Convention own) =>
