@@ -1,6 +1,7 @@
 using Throttle.Core;
 using Throttle.Core.Failures;
 using Throttle.Core.Limiters;
+using Throttle.Core.Outlines;
 using Throttle.Core.Rules;
 using Throttle.Core.Time;
 using Throttle.Remote.Messages;
@@ -14,6 +15,11 @@ public sealed partial class RemoteThrottle
 {
     private sealed class RemoteSpacing(RemoteThrottle throttle) : ICallSpacing, IRemoteThrottle
     {
+        public Task NextRuleChange => throttle._changes.Next;
+
+        public Task<OutlineFindings?> CompareAsync(ApplicationOutline outline, CancellationToken cancellationToken) =>
+            ((IRemoteThrottle)throttle).CompareAsync(outline, cancellationToken);
+
         public ValueTask<StartDecision> StartAsync(Decision decision, CancellationToken cancellationToken = default) =>
             StartAsync(CallOf(decision), _ => FailsOpen(decision), cancellationToken);
 

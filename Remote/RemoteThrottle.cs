@@ -65,7 +65,8 @@ public sealed partial class RemoteThrottle : IThrottle, IRemoteThrottle, IDispos
             _options.RealTime,
             _options.SslOptions,
             () => [.. _headers, new(ClientHeaders.FailClosed, _rules.Tag)],
-            TakeRules));
+            TakeRules,
+            _changes.Announce));
         _supplies = new(_options.TimeProvider, _options.MaxPrefetch);
         _failures = new(Log, TimeProvider.System);
         _waits = new(this, _asking, new(_options.TimeProvider));
@@ -222,6 +223,8 @@ public sealed partial class RemoteThrottle : IThrottle, IRemoteThrottle, IDispos
         {
             LogUnreadable(_log, fault);
         }
+
+        _changes.Announce();
     }
 
     private void Log(Failure failure, string server, Exception thrown)

@@ -6,6 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using Throttle.AspNetCore.Endpoints;
 using Throttle.AspNetCore.Requests;
 using Throttle.Core;
 using Throttle.Core.Limiters;
@@ -41,6 +42,8 @@ internal sealed partial class EndpointCheck(IServiceProvider services) : IStartC
             {
                 LogFault(log, fault);
             }
+
+            _ = services.GetService<ServerComparison>()?.StartAsync();
         }
     }
 
@@ -126,9 +129,11 @@ internal sealed partial class EndpointCheck(IServiceProvider services) : IStartC
             return exempt;
         }
 
+        var options = services.GetRequiredService<IOptions<ThrottleMiddlewareOptions>>().Value;
+        var coverage = new RuleCoverage(EndpointOutlines.Of(endpoints, options));
+
         // The rules of a cluster may name the routes of other applications.
-        var coverage = new RuleCoverage(endpoints, services.GetRequiredService<IOptions<ThrottleMiddlewareOptions>>().Value);
-        var deadRoutes = services.GetService<IThrottle>() is { AnswersAtOnce: true } ? coverage.FindDeadRoutes(rules) : [];
+        var deadRoutes = services.GetService<IThrottle>() is { AnswersAtOnce: true } ? DeadRoutes.Find(rules, endpoints, options) : [];
         return exempt.Concat(coverage.FindPartial(rules)).Concat(deadRoutes);
     }
 

@@ -1,5 +1,7 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc.RazorPages;
+using Throttle.AspNetCore.Checks;
+using Throttle.AspNetCore.Endpoints;
 using Throttle.Core.Rules;
 
 namespace Throttle.AspNetCore.Requests;
@@ -7,34 +9,62 @@ namespace Throttle.AspNetCore.Requests;
 /// <summary>
 /// A Razor page is one endpoint for its form and for the form's handler. If it names a rule for POST, a look at the form is not meant.
 /// </summary>
-internal static class PageRules
+internal sealed class PageRules(RulesInForce rules, ServerComparison server)
 {
-    /// <summary>Leaves out the named rules that are for another handler of a page. Without any, the matching rules apply.</summary>
-    public static string?[] ForMethod(HttpContext context, string?[] named, RulesInForce rules)
+    /// <summary>Whether a GET of a page skips a rule that the page names. It runs in the process that has the rules.</summary>
+    /// <param name="set">The rules in force.</param>
+    /// <param name="id">The id of the named rule.</param>
+    /// <param name="handlerMethods">The HTTP methods of the page's handlers.</param>
+    public static bool IsForOtherHandler(RuleSet set, string id, IEnumerable<string> handlerMethods)
     {
-        if (named is [] or [null] || !IsLook(context.Request.Method))
+        var index = set.IndexOf(id);
+        if (index < 0)
         {
-            return named;
+            return false;
         }
 
-        var page = context.GetEndpoint()?.Metadata.GetMetadata<CompiledPageActionDescriptor>();
-        if (page is null || rules.Current is not { } set)
-        {
-            return named;
-        }
-
-        var kept = Array.FindAll(named, id => id is null || set.IndexOf(id) < 0 || !IsForOtherHandler(set.Rules[set.IndexOf(id)], page));
-        return kept.Length == 0 ? [null] : kept;
-    }
-
-    private static bool IsLook(string method) => HttpMethods.IsGet(method) || HttpMethods.IsHead(method);
-
-    private static bool IsForOtherHandler(Rule rule, CompiledPageActionDescriptor page)
-    {
-        var ofMethod = rule.Match.FirstOrDefault(one => one is { Attribute: AttributeNames.Method, Kind: ConditionKind.Matches });
+        var conditions = set.Rules[index].Match;
+        var ofMethod = conditions.FirstOrDefault(one => one is { Attribute: AttributeNames.Method, Kind: ConditionKind.Matches });
         var methods = ofMethod?.Patterns;
         return methods is not null
             && !methods.Any(method => IsLook(method) || method.Contains('*', StringComparison.Ordinal))
-            && page.HandlerMethods.Any(handler => methods.Contains(handler.HttpMethod, StringComparer.OrdinalIgnoreCase));
+            && handlerMethods.Any(method => methods.Contains(method, StringComparer.OrdinalIgnoreCase));
+    }
+
+    /// <summary>Completes when <see cref="ForMethod"/> can answer for a request, or the server has not answered in time.</summary>
+    public Task WhenKnownAsync(HttpContext context, string?[] named) =>
+        FindViewedPage(context, named) is null ? Task.CompletedTask : server.StartAsync();
+
+    /// <summary>Leaves out the named rules that are for another handler of a page. Without any, the matching rules apply.</summary>
+    public string?[] ForMethod(HttpContext context, string?[] named) =>
+        FindViewedPage(context, named) is { } page ? ForLook(page, named) : named;
+
+    private static bool IsLook(string method) => HttpMethods.IsGet(method) || HttpMethods.IsHead(method);
+
+    /// <returns>Null unless the request is a look at a page that names rules.</returns>
+    private static CompiledPageActionDescriptor? FindViewedPage(HttpContext context, string?[] named)
+    {
+        if (named is [] or [null] || !IsLook(context.Request.Method))
+        {
+            return null;
+        }
+
+        return context.GetEndpoint()?.Metadata.GetMetadata<CompiledPageActionDescriptor>();
+    }
+
+    private string?[] ForLook(CompiledPageActionDescriptor page, string?[] named)
+    {
+        var kept = Array.FindAll(named, id => id is null || !IsSkipped(page, id));
+        return kept.Length == 0 ? [null] : kept;
+    }
+
+    private bool IsSkipped(CompiledPageActionDescriptor page, string id)
+    {
+        if (rules.Current is { } set)
+        {
+            return IsForOtherHandler(set, id, EndpointOutlines.MethodsOf(page));
+        }
+
+        return server.Findings.Skipped.Contains((page.RelativePath, id));
     }
 }

@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
+using Throttle.AspNetCore.Checks;
 using Throttle.Core;
 using Throttle.Hosting.Checks;
 using Throttle.Hosting.Engines;
@@ -45,6 +46,8 @@ public static class ThrottleApplication
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IStartupFilter, EarlyDenials>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IStartupFilter, PathBases>());
         services.TryAddSingleton<RulesInForce>();
+        services.TryAddSingleton<ServerComparison>();
+        services.TryAddSingleton<PageRules>();
         services.TryAddSingleton<DecisionLog>();
         services.TryAddSingleton<SetupLog>();
         services.TryAddSingleton<RequestCheck>();

@@ -23,7 +23,7 @@ internal sealed class ThrottleGate
     private readonly ILogger _log;
     private readonly ICollection<string>? _askedApart;
     private readonly RuleDirections? _directions;
-    private readonly RulesInForce _rules;
+    private readonly PageRules _pages;
     private readonly RequestCheck _check;
     private readonly DecisionLog _decisions;
     private readonly Func<HttpContext, ValueTask<ThrottleRequest>> _requestOf;
@@ -35,13 +35,14 @@ internal sealed class ThrottleGate
         IMeterFactory meters,
         ILogger<ThrottleGate> log,
         RulesInForce rules,
+        PageRules pages,
         RequestCheck check,
         DecisionLog decisions,
         TimeProvider? time = null,
         RuleDirections? directions = null)
     {
         _directions = directions;
-        _rules = rules;
+        _pages = pages;
         _check = check;
         _decisions = decisions;
         _requestOf = options.Value.AttributesAsync is null ? context => new(RequestOf(context)) : AwaitRequestAsync;
@@ -73,7 +74,14 @@ internal sealed class ThrottleGate
             return next(context);
         }
 
-        var rules = ThrottleFeature.NotAsked(context, PageRules.ForMethod(context, NamedRules.Of(context, _parts), _rules));
+        var named = NamedRules.Of(context, _parts);
+        var known = _pages.WhenKnownAsync(context, named);
+        if (!known.IsCompleted)
+        {
+            return PassAfterAsync(known, context, next);
+        }
+
+        var rules = ThrottleFeature.NotAsked(context, _pages.ForMethod(context, named));
         return Logins.AreCounted && NamedRules.IsHubTransport(context, _parts)
             ? PassUnlessLockedOutAsync(context, rules, next)
             : PassAsync(context, rules, next);
@@ -85,6 +93,12 @@ internal sealed class ThrottleGate
         (context.Features.Get<IThrottleFeature>() as ThrottleFeature)?.ForgetDecisions();
         _metrics.CountRefused(NamedRules.OfEndpoint(context).Contains(lockout.Rule?.Id, StringComparer.Ordinal) ? lockout.Rule?.Id : null);
         return Answers.RefuseAsync(context, lockout.Rule?.Id, lockout, isLockout: true);
+    }
+
+    private async Task PassAfterAsync(Task known, HttpContext context, RequestDelegate next)
+    {
+        await known.ConfigureAwait(false);
+        await PassAsync(context, next).ConfigureAwait(false);
     }
 
     /// <summary>The requests that carry the messages of a hub take no permits, but they have credentials.</summary>

@@ -110,6 +110,13 @@ internal sealed partial class AskConnection
                 return false;
             }
 
+            // A server that has restarted with other rules can give them the same version, and so the same tag.
+            var isRenewal = _stream is { IsFull: true } && _outage is null;
+            if (!isRenewal)
+            {
+                _settings.NoteNewServer();
+            }
+
             _stream = stream;
             StopConnecting();
             while (_queued.TryPeek(out var ask) && (ask.Task.IsCompleted || stream.TryAsk(ask)))

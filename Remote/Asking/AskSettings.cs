@@ -11,13 +11,15 @@ namespace Throttle.Remote.Asking;
 /// <param name="SslOptions">How to encrypt connections with https.</param>
 /// <param name="Headers">Returns the metadata of a new stream.</param>
 /// <param name="TakeRules">Receives the rules that fail closed.</param>
+/// <param name="NoteNewServer">Is called when a stream may lead to another server than before. It must not block.</param>
 internal sealed record AskSettings(
     TimeSpan Timeout,
     TimeSpan KeepAliveInterval,
     TimeProvider Time,
     SslClientAuthenticationOptions SslOptions,
     Func<Metadata> Headers,
-    Action<Wire.FailClosedRules> TakeRules)
+    Action<Wire.FailClosedRules> TakeRules,
+    Action NoteNewServer)
 {
     /// <summary>
     /// The silence after which a stream is given up. It is longer than a time-out, so that a pause of the server costs no waiting

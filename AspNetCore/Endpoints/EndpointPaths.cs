@@ -1,19 +1,17 @@
+using Microsoft.AspNetCore.Mvc.Controllers;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Routing.Patterns;
+using Throttle.Core.Outlines;
 
 namespace Throttle.AspNetCore.Endpoints;
 
-/// <summary>One of the paths of an endpoint. It has several if its route ends in optional parameters or defaults.</summary>
-/// <param name="Endpoint">The endpoint.</param>
-/// <param name="Pattern">The path as the pattern of a rule.</param>
-/// <param name="Example">A path of that pattern.</param>
-/// <param name="Values">The number of its parameters that may have any value.</param>
-internal sealed record EndpointPath(RouteEndpoint Endpoint, string Pattern, string Example, int Values)
+/// <summary>Lists the paths of an endpoint. It has several if its route ends in optional parameters or defaults.</summary>
+internal static class EndpointPaths
 {
     /// <summary>
     /// Returns the paths of an endpoint, the longest first. A parameter that its action does not use makes no path of its own.
     /// </summary>
-    public static IEnumerable<EndpointPath> Of(RouteEndpoint endpoint)
+    public static IEnumerable<HandlerPath> Of(RouteEndpoint endpoint)
     {
         var form = EndpointForm.Of(endpoint)!;
         var segments = endpoint.RoutePattern.PathSegments.SkipLast(form.UnusedParameter is null ? 0 : 1).ToList();
@@ -30,11 +28,15 @@ internal sealed record EndpointPath(RouteEndpoint Endpoint, string Pattern, stri
             ? value.Equals(parameter.Default as string, StringComparison.OrdinalIgnoreCase)
             : !parameter.IsCatchAll && (parameter.IsOptional || parameter.Default is not null);
 
-    private static EndpointPath Of(RouteEndpoint endpoint, EndpointForm form, List<RoutePatternPathSegment> segments)
+    private static HandlerPath Of(RouteEndpoint endpoint, EndpointForm form, List<RoutePatternPathSegment> segments)
     {
         var parameters = segments.SelectMany(segment => segment.Parts).OfType<RoutePatternParameterPart>();
         var free = parameters.Count(parameter => form.FixedValueOf(parameter.Name) is null);
-        return new(endpoint, Write(parameter => parameter.IsCatchAll ? "**" : $"{{{parameter.Name}}}"), Write(_ => "~"), free);
+        var pattern = Write(parameter => parameter.IsCatchAll ? "**" : $"{{{parameter.Name}}}");
+        var example = Write(_ => "~");
+        var methods = endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()?.HttpMethods ?? [];
+        var readsQuery = endpoint.Metadata.GetMetadata<ControllerActionDescriptor>() is { AttributeRouteInfo: null };
+        return new(endpoint.DisplayName ?? "", pattern, example, free, methods, readsQuery);
 
         string Write(Func<RoutePatternParameterPart, string> ofValue) =>
             "/" + string.Join('/', segments.Select(segment => string.Concat(segment.Parts.Select(part => TextOf(part, ofValue)))));

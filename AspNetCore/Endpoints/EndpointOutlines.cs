@@ -1,0 +1,52 @@
+using Microsoft.AspNetCore.Components.Endpoints;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc.Controllers;
+using Microsoft.AspNetCore.Mvc.RazorPages;
+using Microsoft.AspNetCore.Routing;
+using Throttle.AspNetCore.Requests;
+using Throttle.Core.Outlines;
+
+namespace Throttle.AspNetCore.Endpoints;
+
+/// <summary>Describes the endpoints of an application as plain data.</summary>
+internal static class EndpointOutlines
+{
+    public static ApplicationOutline Of(IReadOnlyList<Endpoint> endpoints, ThrottleMiddlewareOptions options)
+    {
+        var routes = endpoints.OfType<RouteEndpoint>().Where(AsksMatchingRules);
+        var handlers = routes.GroupBy(HandlerOf).Select(handler => handler.SelectMany(EndpointPaths.Of).ToArray());
+        var pathBases = options.PathBases.Select(pathBase => pathBase.Value!);
+        return new([.. handlers.Where(paths => paths.Length > 1)], [.. PagesOf(endpoints)], [.. pathBases], options.Ignored);
+    }
+
+    /// <summary>Returns the HTTP methods of a page's handlers.</summary>
+    public static IEnumerable<string> MethodsOf(CompiledPageActionDescriptor page) =>
+        page.HandlerMethods.Select(handler => handler.HttpMethod);
+
+    private static IEnumerable<PageOutline> PagesOf(IReadOnlyList<Endpoint> endpoints) =>
+        from endpoint in endpoints
+        let page = endpoint.Metadata.GetMetadata<CompiledPageActionDescriptor>()
+        where page is not null
+        from rule in RulesOf(endpoint).OfType<string>()
+        group (Page: page, Rule: rule) by page.RelativePath into named
+        let rules = named.Select(one => one.Rule).Distinct(StringComparer.Ordinal)
+        let methods = MethodsOf(named.First().Page).Distinct(StringComparer.OrdinalIgnoreCase)
+        select new PageOutline(named.Key, [.. rules], [.. methods]);
+
+    private static string?[] RulesOf(Endpoint endpoint) => NamedRules.Of(endpoint.Metadata.GetMetadata<IThrottleMetadata>());
+
+    private static bool AsksMatchingRules(RouteEndpoint endpoint) =>
+        endpoint.Metadata.GetMetadata<ISuppressMatchingMetadata>()?.SuppressMatching != true && RulesOf(endpoint).Contains(null);
+
+    /// <summary>An action, a page or a component can have several routes. One delegate may serve different purposes.</summary>
+    private static object HandlerOf(RouteEndpoint endpoint)
+    {
+        if (endpoint.Metadata.GetMetadata<ControllerActionDescriptor>() is { } action)
+        {
+            return (action.ControllerTypeInfo, action.MethodInfo);
+        }
+
+        object? page = endpoint.Metadata.GetMetadata<PageActionDescriptor>()?.RelativePath;
+        return page ?? endpoint.Metadata.GetMetadata<ComponentTypeMetadata>()?.Type ?? (object)endpoint;
+    }
+}

@@ -1,0 +1,11 @@
+namespace Throttle.Core.Outlines;
+
+/// <summary>One of the paths that lead to a handler.</summary>
+/// <param name="Endpoint">The name of its endpoint, for messages.</param>
+/// <param name="Pattern">The path as the pattern of a rule.</param>
+/// <param name="Example">A path of that pattern.</param>
+/// <param name="Values">The number of its parameters that may have any value.</param>
+/// <param name="Methods">The HTTP methods of its endpoint; empty for all.</param>
+/// <param name="ReadsQuery">Whether the handler also takes the values of these parameters from the query.</param>
+internal sealed record HandlerPath(
+    string Endpoint, string Pattern, string Example, long Values, IReadOnlyList<string> Methods, bool ReadsQuery);
