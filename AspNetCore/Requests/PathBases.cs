@@ -10,7 +10,10 @@ using Microsoft.Extensions.Options;
 namespace Throttle.AspNetCore.Requests;
 
 /// <summary>Finds the prefixes of <c>UsePathBase</c>. A request without one reaches the same handler, and does not show it.</summary>
-/// <remarks>ASP.NET Core keeps no list of them. So this follows the finished pipeline from one middleware to the next.</remarks>
+/// <remarks>
+/// ASP.NET Core keeps no list of them. So this follows the finished pipeline from one middleware to the next, which also finds branches
+/// that an application has built by itself. A Native AOT program hides those links, so <see cref="BuilderPathBases"/> searches, too.
+/// </remarks>
 internal sealed class PathBases(IOptions<ThrottleMiddlewareOptions> options) : IStartupFilter
 {
     private const BindingFlags OwnFields = BindingFlags.DeclaredOnly | BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
@@ -19,7 +22,8 @@ internal sealed class PathBases(IOptions<ThrottleMiddlewareOptions> options) : I
     {
         app.Use(pipeline =>
         {
-            options.Value.PathBases = [.. Find(pipeline, new(ReferenceEqualityComparer.Instance)).Distinct()];
+            var ofPipeline = Find(pipeline, new(ReferenceEqualityComparer.Instance));
+            options.Value.PathBases = [.. ofPipeline.Union(BuilderPathBases.Find(app))];
             return pipeline;
         });
         next(app);
@@ -38,7 +42,7 @@ internal sealed class PathBases(IOptions<ThrottleMiddlewareOptions> options) : I
         return [.. own, .. fields.Where(MayLeadOn).SelectMany(field => Find(field.GetValue(step), seen))];
     }
 
-    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "Without the fields, only a request's own base is known.")]
+    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "Without the fields, the builder still shows its prefixes.")]
     private static FieldInfo[] FieldsOf(Type? type) => type is null
         ? []
         : [.. type.GetFields(OwnFields), .. FieldsOf(type.BaseType)];

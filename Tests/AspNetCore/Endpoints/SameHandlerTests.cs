@@ -90,6 +90,30 @@ public sealed class SameHandlerTests
     }
 
     [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task PathBase_BehindMiddlewareThatReflectionCannotFollow_IsFound(bool isInBranch)
+    {
+        await using var app = await StartAsync(Twice("path", "/identity/login"), app =>
+        {
+            // In a Native AOT program, all middleware hides its successor like this.
+            app.Use(next => new Opaque(next.Invoke).InvokeAsync);
+            if (isInBranch)
+            {
+                app.UseWhen(_ => true, branch => branch.UsePathBase("/identity"));
+            }
+            else
+            {
+                app.UsePathBase("/identity");
+            }
+
+            app.MapGet("/login", () => "in");
+        });
+
+        Assert.Equal(Shared, await app.StatusesAsync(4, "/login"));
+    }
+
+    [Theory]
     [InlineData("/identity/Home/Privacy", "200 200 200")]
     [InlineData("/Home/Privacy", "200 200 429")]
     public async Task PathBase_UnderAnExemption_NeitherWidensNorEndsIt(string exempt, string statuses)
@@ -199,5 +223,10 @@ public sealed class SameHandlerTests
     public sealed class WithService(RequestDelegate next)
     {
         public Task InvokeAsync(HttpContext context, ILoggerFactory logs) => logs is null ? Task.CompletedTask : next(context);
+    }
+
+    private sealed class Opaque(Func<HttpContext, Task> next)
+    {
+        public Task InvokeAsync(HttpContext context) => next(context);
     }
 }
