@@ -16,7 +16,7 @@ public sealed partial class RemoteThrottle
     /// <inheritdoc/>
     async Task<OutlineFindings?> IRemoteThrottle.CompareAsync(ApplicationOutline outline, CancellationToken cancellationToken)
     {
-        var message = MessageOf(outline);
+        var message = OutlineMessages.MessageOf(outline);
         var bytes = message.CalculateSize();
         if (bytes > MaxMessageBytes)
         {
@@ -51,26 +51,4 @@ public sealed partial class RemoteThrottle
             return new();
         }
     }
-
-    private static Wire.CompareEndpointsRequest MessageOf(ApplicationOutline outline) => new()
-    {
-        Handlers = { outline.Handlers.Select(MessageOf) },
-        Pages = { outline.Pages.Select(MessageOf) },
-        PathBases = { outline.PathBases },
-        IgnoredSpelling = (uint)outline.Ignored,
-    };
-
-    private static Wire.Handler MessageOf(HandlerPath[] paths) => new() { Paths = { paths.Select(MessageOf) } };
-
-    private static Wire.HandlerPath MessageOf(HandlerPath path) => new()
-    {
-        Endpoint = path.Endpoint,
-        Pattern = path.Pattern,
-        Example = path.Example,
-        Values = (uint)path.Values,
-        Methods = { path.Methods },
-        ReadsQuery = path.ReadsQuery,
-    };
-
-    private static Wire.Page MessageOf(PageOutline page) => new() { Name = page.Name, Rules = { page.Rules }, Methods = { page.Methods } };
 }

@@ -40,6 +40,14 @@ internal sealed partial class RemoteGrpc(
     }
 
     /// <inheritdoc/>
+    [OwnIdempotency]
+    public override Task<Wire.CompareEndpointsResponse> CompareEndpoints(Wire.CompareEndpointsRequest request, ServerCallContext context)
+    {
+        var outline = RemoteOutlines.Read(request);
+        return Task.FromResult(EndpointComparison.Answer(outline, rules.Current, context));
+    }
+
+    /// <inheritdoc/>
     public override Task AcquireEach(
         IAsyncStreamReader<Wire.AcquireEachRequest> requestStream, IServerStreamWriter<Wire.AcquireEachResponse> responseStream, ServerCallContext context) =>
         new RemoteStream(answers, new(rules, context.GetHttpContext()), context.GetHttpContext(), _maxRequests, context.CancellationToken)

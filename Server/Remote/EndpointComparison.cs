@@ -10,21 +10,17 @@ using Wire = Throttle.Remote.Protocol;
 
 namespace Throttle.Server.Remote;
 
-/// <content>Compares the endpoints of an application with the rules. The answer quotes no pattern of a rule: it may be a secret.</content>
-internal sealed partial class RemoteGrpc
+/// <summary>Compares the endpoints of an application with the rules. The answer quotes no pattern of a rule: it may be a secret.</summary>
+internal static class EndpointComparison
 {
     private const int MaxWarnings = 100;
 
-    /// <inheritdoc/>
-    [OwnIdempotency]
-    public override Task<Wire.CompareEndpointsResponse> CompareEndpoints(Wire.CompareEndpointsRequest request, ServerCallContext context)
+    public static Wire.CompareEndpointsResponse Answer(ApplicationOutline outline, RuleSet set, ServerCallContext context)
     {
-        var outline = RemoteOutlines.Read(request);
-        var set = rules.Current;
         var response = new Wire.CompareEndpointsResponse();
         response.Skipped.Add(FindSkipped(outline, set, context));
         response.Warnings.Add(FindWarnings(outline, set, context).Take(MaxWarnings));
-        return Task.FromResult(response);
+        return response;
     }
 
     private static IEnumerable<Wire.SkippedRule> FindSkipped(ApplicationOutline outline, RuleSet set, ServerCallContext context)
