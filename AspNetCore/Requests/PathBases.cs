@@ -49,6 +49,7 @@ internal sealed class PathBases(IOptions<ThrottleMiddlewareOptions> options) : I
 
     /// <summary><c>UseMiddleware</c> keeps some middleware as an object in a closure.</summary>
     private static bool MayLeadOn(FieldInfo field) => field.FieldType == typeof(RequestDelegate)
+        || field.FieldType == typeof(MapWhenOptions)
         || IsClosure(field.FieldType)
         || (field.FieldType == typeof(object) && IsClosure(field.DeclaringType!));
 

@@ -113,6 +113,17 @@ public sealed class SameHandlerTests
         Assert.Equal(Shared, await app.StatusesAsync(4, "/login"));
     }
 
+    [Fact]
+    public async Task PathBase_InABranchOfItsOwn_IsFound()
+    {
+        static void Branch(IApplicationBuilder branch) =>
+            branch.UsePathBase("/identity").UseThrottle().Run(context => context.Response.WriteAsync("in"));
+
+        await using var app = await StartAsync(Twice("path", "/identity/login"), app => app.MapWhen(_ => true, Branch));
+
+        Assert.Equal(Shared, await app.AskAsync("/login", "/identity/login", "/login", "/login"));
+    }
+
     [Theory]
     [InlineData("/identity/Home/Privacy", "200 200 200")]
     [InlineData("/Home/Privacy", "200 200 429")]
