@@ -65,7 +65,7 @@ public sealed partial class RuleSet
     internal bool HasOverflow { get; }
 
     /// <summary>The attributes and spellings that the conditions test.</summary>
-    internal TestedSpellings Tested => field ??= new(Rules);
+    internal TestedSpellings Tested => field ??= new(Rules.SelectMany(rule => rule.Match));
 
     /// <summary>The names of all attributes that a rule reads.</summary>
     internal FrozenSet<string> ReadAttributes => field ??= Rules.SelectMany(RuleNames.ReadBy).ToFrozenSet(StringComparer.Ordinal);

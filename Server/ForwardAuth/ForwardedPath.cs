@@ -18,6 +18,12 @@ internal static partial class ForwardedPath
             return [];
         }
 
+        var hasParameters = target.Contains(';', StringComparison.Ordinal);
+        if (!hasParameters && NormalForm.TryPath(target, encodedSlash.GetValueOrDefault(), out var only, out _))
+        {
+            return [only];
+        }
+
         var readings = new PathReadings(target, encodedSlash.GetValueOrDefault());
         var fault = readings.Fault;
         if (fault is not null && encodedSlash != EncodedSlash.Refuse)

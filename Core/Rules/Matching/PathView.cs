@@ -14,8 +14,21 @@ internal sealed class PathView(string attribute, IEnumerable<string> patterns)
 
     public string Attribute => attribute;
 
+    private TestedSpellings Tested => field ??= new([new Condition(attribute, [.. patterns])]);
+
     /// <summary>Has the paths that name plans as its patterns, so that their other spellings get the same plan; null for none.</summary>
     public PathView? OfPlans { get; init; }
+
+    /// <summary>Whether the rule may count another path than that of a request without aliases. It is false for most.</summary>
+    public bool MayRespell(in Attributes request)
+    {
+        if (request.Spellings == OtherSpellings.None || request.Find(attribute) is not { } path)
+        {
+            return false;
+        }
+
+        return OfPlans is not null || TestedSpellings.OfText(path) != OtherSpellings.None || Tested.Of(request) != OtherSpellings.None;
+    }
 
     /// <summary>Returns the path; null if the request has none.</summary>
     /// <param name="request">The request.</param>

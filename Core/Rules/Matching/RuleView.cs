@@ -139,10 +139,17 @@ internal sealed class RuleView
 
     private bool MayDifferFrom(in Attributes request)
     {
-        var hasOtherPaths = _paths.Length > 0 && request.Spellings != OtherSpellings.None;
-        if (Parameters.Length > 0 || hasOtherPaths || !request.Aliases.IsEmpty)
+        if (Parameters.Length > 0 || !request.Aliases.IsEmpty)
         {
             return true;
+        }
+
+        foreach (var view in _paths)
+        {
+            if (view.MayRespell(request))
+            {
+                return true;
+            }
         }
 
         for (var i = 0; i < request.Count; i++)

@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using System.Text;
 
 namespace Throttle.Core.Rules.Matching;
 
@@ -11,16 +12,29 @@ internal sealed class TestedSpellings
     // The differences that matter even for a path in lower case without a last slash.
     private readonly OtherSpellings _ofPatterns;
 
-    public TestedSpellings(IEnumerable<Rule> rules)
+    // The paths that match a pattern only with a last slash, such as /api for /api/**.
+    private readonly FrozenSet<string> _folders;
+
+    public TestedSpellings(IEnumerable<Condition> all)
     {
-        var conditions = rules.SelectMany(rule => rule.Match).Where(condition => condition.Patterns.Count > 0).ToList();
+        var conditions = all.Where(condition => condition.Patterns.Count > 0).ToList();
         _attributes = conditions.Select(condition => condition.Attribute).ToFrozenSet(StringComparer.Ordinal);
         _paths = [.. _attributes.Where(Spelling.IsPath)];
+        var folders = new List<string>();
         var ofPaths = conditions.Where(condition => Spelling.IsPath(condition.Attribute));
         foreach (var pattern in ofPaths.SelectMany(condition => condition.Patterns))
         {
-            _ofPatterns |= OfText(pattern.TrimEnd('*'));
+            var text = pattern.TrimEnd('*');
+            if (text.EndsWith('/') && !text.AsSpan().ContainsAny('*', '{', '\\'))
+            {
+                text = text[..^1];
+                folders.Add(Spelling.Fold(text));
+            }
+
+            _ofPatterns |= OfText(text);
         }
+
+        _folders = folders.ToFrozenSet(StringComparer.Ordinal);
     }
 
     /// <summary>Whether a condition has patterns for an attribute.</summary>
@@ -35,9 +49,15 @@ internal sealed class TestedSpellings
             return noticed;
         }
 
+        if (noticed == OtherSpellings.Aliases)
+        {
+            // An alias may be one of the folders.
+            noticed |= OtherSpellings.LastSlash;
+        }
+
         foreach (var name in _paths)
         {
-            noticed |= request.Find(name) is { } path ? _ofPatterns | OfText(path) : OtherSpellings.None;
+            noticed |= request.Find(name) is { } path ? OfPath(path) : OtherSpellings.None;
         }
 
         return noticed & request.Spellings;
@@ -46,18 +66,20 @@ internal sealed class TestedSpellings
     /// <summary>Returns the differences that set a text apart from one in lower case, without parameters and a last slash.</summary>
     public static OtherSpellings OfText(string text)
     {
-        var found = OtherSpellings.None;
-        foreach (var c in text)
+        var found = text.Contains(';', StringComparison.Ordinal) ? OtherSpellings.Parameters : OtherSpellings.None;
+        if (text.AsSpan().ContainsAnyInRange('A', 'Z') || !Ascii.IsValid(text))
         {
-            found |= c switch
-            {
-                ';' => OtherSpellings.Parameters,
-                (>= 'A' and <= 'Z') or > '\x7f' => OtherSpellings.PathCase,
-                _ => OtherSpellings.None,
-            };
+            found |= OtherSpellings.PathCase;
         }
 
         return text.EndsWith('/') ? found | OtherSpellings.LastSlash : found;
+    }
+
+    private OtherSpellings OfPath(string path)
+    {
+        var own = OfText(path);
+        var mayBeFolder = own != OtherSpellings.None || _folders.Contains(path);
+        return _ofPatterns | own | (mayBeFolder && _folders.Count > 0 ? OtherSpellings.LastSlash : OtherSpellings.None);
     }
 
     private bool HasTestedAlias(in Attributes request)

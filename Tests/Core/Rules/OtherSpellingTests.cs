@@ -28,6 +28,9 @@ public sealed class OtherSpellingTests
     [InlineData("/docs/**", "/docs/", "/docs/")]
     [InlineData("/docs/*/", "/docs/Intro", "/docs/Intro/")]
     [InlineData("/docs/**", "/docs", "/docs/")]
+    [InlineData("/Docs/**", "/docs", "/Docs/")]
+    [InlineData("/docs/**", "/DOCS;x", "/docs/")]
+    [InlineData("/t/*/**", "/t/a", "/t/a/")]
     [InlineData("/users/*", "/users", null)]
     [InlineData("/users/*", "/Users", null)]
     [InlineData("/users/*", "/Users/", "/users/")]
@@ -153,6 +156,18 @@ public sealed class OtherSpellingTests
             new LocalThrottle(new LocalRules([Limit("known", new Condition("path", ["/login", "/files/**"]))]), options);
 
         Assert.Equal(isAllowed, (await throttle.AcquireAsync(new(Request(path)))).IsAllowed);
+    }
+
+    [Theory]
+    [InlineData("/api/orders", false)]
+    [InlineData("/login", false)]
+    [InlineData("/api", true)]
+    [InlineData("/Login", true)]
+    public void Path_ThatIsPlain_NeedsOnlyOneReading(string path, bool hasOthers)
+    {
+        var rules = new RuleSet([Limit("api", new Condition("path", ["/api/**", "/login"]))]);
+
+        Assert.Equal(hasOthers, rules.Tested.Of(Request(path)) != OtherSpellings.None);
     }
 
     [Fact]
