@@ -17,11 +17,18 @@ public readonly record struct BucketCall(RuleSet Set, int Index, string Key, lon
     // Null if the rule is the same for all callers.
     private readonly Rule? _own;
 
+    // The text of Caller, or an OpenKey. A field for the rare written key would enlarge every call.
+    private readonly object? _caller;
+
     /// <summary>
     /// The value that chooses the caller's limit, if the rule has several: the caller's plan, or its name in a group. Null if the caller does
     /// not know it; see <see cref="RuleSet.RuleFor"/>. Under a rule with a billing day, the text also holds that day.
     /// </summary>
-    public string? Caller { get; private init; }
+    public string? Caller
+    {
+        get => _caller is OpenKey open ? open.Caller : (string?)_caller;
+        private init => _caller = value;
+    }
 
     /// <summary>The rule as it holds for this caller. Its limit is the one that the bucket must have.</summary>
     public Rule Rule
@@ -40,7 +47,12 @@ public readonly record struct BucketCall(RuleSet Set, int Index, string Key, lon
     internal bool IsToResting => Index < 0;
 
     /// <summary>The key in the request's own spelling, if its bucket may be in use; see <see cref="WrittenKeys"/>. Usually null.</summary>
-    internal string? WrittenKey { get; init; }
+    /// <remarks><see cref="By"/> may drop it, so choose the key first.</remarks>
+    internal string? WrittenKey
+    {
+        get => (_caller as OpenKey)?.Written;
+        init => _caller = value is null ? Caller : new OpenKey(Caller, value);
+    }
 
     /// <summary>Whether another rule pays if this one lacks the permits.</summary>
     internal bool MayOverflow => Rule is { Overflow: not null, Mode: RuleMode.Enforce };
@@ -87,4 +99,6 @@ public readonly record struct BucketCall(RuleSet Set, int Index, string Key, lon
             ? this with { Rule = own.Mode == Rule.Mode ? own : own with { Mode = Rule.Mode } }
             : this;
     }
+
+    private sealed record OpenKey(string? Caller, string Written);
 }

@@ -109,6 +109,20 @@ public abstract partial class EngineContract
     }
 
     [Theory]
+    [InlineData("bearer T", 18)]
+    [InlineData("bearer U", 19)]
+    public async Task Spelling_OfACallerWithAPlan_KeepsThePlan(string value, long remaining)
+    {
+        var rule = LimitBy.TokenBucket("api", 5, "5/h", "authorization") with { Plans = new("plan", [new("pro", Hourly(20))]) };
+        await using var engine = await StartAsync(rule);
+        await engine.Throttle.AcquireAsync(new ThrottleRequest([("plan", "pro")]) { Rule = "api", Key = "bearer T" });
+
+        var decision = await engine.Throttle.AcquireAsync([("authorization", value), ("plan", "pro")]);
+
+        Assert.Equal((20, remaining), (decision.Limit, decision.Remaining));
+    }
+
+    [Theory]
     [InlineData("authorization", "bearer *", "bearer T", true)]
     [InlineData("authorization", "bearer *", "bearer   T", false)]
     [InlineData("authorization", "Bearer T", "bearer T", true)]
