@@ -25,6 +25,9 @@ internal sealed partial class ClusterFormat(
     /// <summary>The format from which the key of a rule can have <c>|hash</c>, and a condition more than 1,000 networks.</summary>
     public const int HashesAndLongLists = 5;
 
+    /// <summary>The format from which all spellings of a request share a key.</summary>
+    public const int SharedKeys = 5;
+
     /// <summary>The newest format that this version reads.</summary>
     public const int Latest = 5;
 
@@ -49,6 +52,10 @@ internal sealed partial class ClusterFormat(
         var isCurrent = ReferenceEquals(seen.Manifest, manifests.Current) && ReferenceEquals(seen.Members, membership?.CurrentSnapshot);
         return format <= (isCurrent ? seen.Format : Look(manifests));
     }
+
+    /// <summary>Whether a silo is known to lack this format. Unlike <see cref="Has"/>, it does not assume that of an unknown silo.</summary>
+    public bool HasSiloWithout(int format) =>
+        !Has(format) && manifests!.Current.Silos.Any(silo => !silo.Key.IsClient && FormatOf(silo.Value) < format);
 
     /// <summary>Looks at every change of the cluster, so that the format is known when the first question comes while a silo is stopping.</summary>
     public void Follow(BackgroundLoops loops)

@@ -41,7 +41,9 @@ internal sealed partial class ClusterThrottle : DelegatingThrottle, IClockedThro
         _calls = services.GetService<ICallProbe>();
         var clock = new MonotonicClock(time);
         var turns = new SearchTurns(services.GetRequiredService<IGrainFactory>(), calls.Time);
-        var buckets = Buckets = new ClusterBuckets(dispatcher, calls, prefetcher, turns, services.GetService<IOwnedBuckets>(), clock);
+        var format = services.GetRequiredService<ClusterFormat>();
+        var owned = services.GetService<IOwnedBuckets>();
+        var buckets = Buckets = new ClusterBuckets(dispatcher, calls, prefetcher, turns, owned, clock, format);
         prefetcher.Use(buckets);
 
         // A silo counts queued work in the same object, so that it is reported, too.

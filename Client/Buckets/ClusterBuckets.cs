@@ -13,7 +13,8 @@ namespace Throttle.Client.Buckets;
 /// permits, or a message, which the <see cref="Dispatcher"/> sends. Safe for concurrent use.
 /// </summary>
 internal sealed partial class ClusterBuckets(
-    Dispatcher dispatcher, GrainCalls calls, Prefetcher prefetcher, SearchTurns turns, IOwnedBuckets? owned, MonotonicClock clock)
+    Dispatcher dispatcher, GrainCalls calls, Prefetcher prefetcher, SearchTurns turns, IOwnedBuckets? owned, MonotonicClock clock,
+    ClusterFormat format)
     : IBuckets
 {
     private int _waiterCount;
@@ -24,6 +25,8 @@ internal sealed partial class ClusterBuckets(
     (TimeSpan Longest, TimeProvider Time)? IBuckets.ShadowWait => (Timeouts.OfStep(calls.Shares.Shadows, calls.Time), calls.Time);
 
     bool IBuckets.AreRemote => true;
+
+    bool IBuckets.HaveOlderOwner => format.HasSiloWithout(ClusterFormat.SharedKeys);
 
     public bool TryAcquire(in BucketCall call, out LimiterDecision decision) =>
         owned?.TryAcquire(call, out decision) == true || TryAnswerWithoutBucket(call, out decision)

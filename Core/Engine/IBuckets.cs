@@ -20,6 +20,9 @@ public interface IBuckets
     /// <summary>Whether buckets are asked by messages, which can overtake each other, and whose answers can be lost.</summary>
     internal bool AreRemote => false;
 
+    /// <summary>Whether a silo of version 0.4.0 runs. It counts each spelling of a key apart, so the others must do the same.</summary>
+    internal bool HaveOlderOwner => false;
+
     /// <summary>
     /// Takes permits from one bucket without waiting, if the bucket can answer at once. This is the fast path for buckets in this process.
     /// </summary>

@@ -38,13 +38,14 @@ internal sealed class KeySpellings(KeyOverrides overrides, MonotonicClock clock)
             return normal;
         }
 
-        var wouldWidenExemption = IsExempt(normal) && !IsExempt(own) && IsPathGuessed(normal.Rule, request, seen);
-        if (wouldWidenExemption || HasOwnOverride(normal, written))
+        if (IsExempt(normal) && !IsExempt(own) && IsPathGuessed(normal.Rule, request, seen))
         {
+            // No other spelling earns an exemption.
             return own;
         }
 
-        return mayBeStored ? normal with { WrittenKey = written } : normal;
+        var chosen = FindOverriddenKey(normal, written) is { } overridden ? WithKey(normal, overridden) : normal;
+        return mayBeStored && chosen.Key != written ? chosen with { WrittenKey = written } : chosen;
     }
 
     /// <summary>Returns the same call for another key, with the limit of that key.</summary>
@@ -108,8 +109,8 @@ internal sealed class KeySpellings(KeyOverrides overrides, MonotonicClock clock)
         _ => true,
     };
 
-    /// <summary>Whether an override of the rule or of a target names the written key, and outranks that of the normal one.</summary>
-    private bool HasOwnOverride(in BucketCall normal, string written)
+    /// <summary>Returns the key for an override of the rule or of a target that names the request's spelling; null if there is none.</summary>
+    private string? FindOverriddenKey(in BucketCall normal, string written)
     {
         var now = clock.Now;
         foreach (var index in normal.Set.ChainOf(normal.Index))
@@ -122,12 +123,35 @@ internal sealed class KeySpellings(KeyOverrides overrides, MonotonicClock clock)
                 continue;
             }
 
-            if (own.Limit is BlockSpec || NamesSpelling(own, written, normal.Key))
+            var key = RespellWithin(own, rule, written, normal.Key, now);
+            if (own.Limit is BlockSpec || NamesSpelling(own, key, normal.Key))
             {
-                return true;
+                return key;
             }
         }
 
-        return false;
+        return null;
+    }
+
+    /// <summary>Gives each value of a key its normal spelling if the key keeps its override by that, as under <c>bearer T|*</c>.</summary>
+    private string RespellWithin(KeyOverride own, Rule rule, string written, string normal, long now)
+    {
+        if (rule.Key.Count < 2)
+        {
+            return written;
+        }
+
+        string[] values = [.. BucketKey.Split(written)];
+        foreach (var (place, normalValue) in BucketKey.Split(normal).Index())
+        {
+            string[] respelled = [.. values];
+            respelled[place] = normalValue;
+            if (overrides.Find(rule, BucketKey.Of(respelled), now)?.Override?.Key == own.Key)
+            {
+                values = respelled;
+            }
+        }
+
+        return BucketKey.Of(values);
     }
 }

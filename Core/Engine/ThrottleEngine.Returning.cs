@@ -189,7 +189,7 @@ public sealed partial class ThrottleEngine
         RefundPart PartOf(BucketCall call) =>
             new(call, new(new(call.Permits, validAt), receipt, RequestNote.NextCall()) { Request = requestId, IsDated = at is not null });
 
-        var chosen = await _writtenKeys.MatchAsync(request, isFree: false, cancellationToken).ConfigureAwait(false);
+        var chosen = await _writtenKeys.MatchEarlierAsync(request, isFree: false, cancellationToken).ConfigureAwait(false);
         if (chosen.Failed is { } failed)
         {
             // No bucket pays, so the caller can send the whole refund again.

@@ -69,7 +69,7 @@ public sealed partial class ThrottleEngine : ICallSpacing, IClockedThrottle
         ThrottleRequest request, DateTimeOffset at, CancellationToken cancellationToken)
     {
         var grant = new Grant(1, at.UtcTicks);
-        var chosen = await _writtenKeys.MatchAsync(request, isFree: false, cancellationToken).ConfigureAwait(false);
+        var chosen = await _writtenKeys.MatchEarlierAsync(request, isFree: false, cancellationToken).ConfigureAwait(false);
         return [.. chosen.Calls.Concat(chosen.Failed?.Calls ?? []).Select(call => new CallGrant(call, grant, 0))];
     }
 

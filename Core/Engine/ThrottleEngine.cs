@@ -105,7 +105,7 @@ public sealed partial class ThrottleEngine : IThrottle
     {
         while (true)
         {
-            var chosen = await _writtenKeys.MatchAsync(request, isFree: false, cancellationToken).ConfigureAwait(false);
+            var chosen = await _writtenKeys.MatchAsync(request, cancellationToken).ConfigureAwait(false);
             cancellationToken.ThrowIfCancellationRequested();
             if (chosen.IsDecidedByFailure)
             {
@@ -139,7 +139,8 @@ public sealed partial class ThrottleEngine : IThrottle
 
         while (true)
         {
-            var chosen = await _writtenKeys.MatchAsync(request, isFree: request.Rule is not null, cancellationToken).ConfigureAwait(false);
+            var isFree = request.Rule is not null;
+            var chosen = await _writtenKeys.MatchEarlierAsync(request, isFree, cancellationToken).ConfigureAwait(false);
             cancellationToken.ThrowIfCancellationRequested();
             var (calls, answers) = await Pauses.PauseAsync(request, chosen.Calls, duration, cancellationToken).ConfigureAwait(false);
             if (!Array.Exists(answers, answer => answer.IsStale))
@@ -211,7 +212,7 @@ public sealed partial class ThrottleEngine : IThrottle
 
     private async ValueTask<Decision> ChooseAndAskAsync(ThrottleRequest request, bool waitUntilDue, CancellationToken cancellationToken)
     {
-        var chosen = await _writtenKeys.MatchAsync(request, isFree: false, cancellationToken).ConfigureAwait(false);
+        var chosen = await _writtenKeys.MatchAsync(request, cancellationToken).ConfigureAwait(false);
         cancellationToken.ThrowIfCancellationRequested();
         return chosen.IsDecidedByFailure
             ? _decisions.Decide(request, chosen.Failed!, chains: null)!

@@ -1,5 +1,4 @@
 using Throttle.Core.Buckets;
-using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
 
@@ -10,7 +9,7 @@ namespace Throttle.Core.Engine;
 /// </summary>
 /// <remarks>
 /// All spellings share a normal key. But versions up to 0.4.0 have stored balances and quotas under written keys, and a caller can name
-/// such a key. A request never begins such a bucket, so a client gains nothing by a new spelling.
+/// such a key. A new spelling begins no such bucket, so a client gains nothing by it.
 /// </remarks>
 internal sealed class WrittenKeys(IRules rules, IBuckets buckets, RequestMatcher matcher)
 {
@@ -36,56 +35,19 @@ internal sealed class WrittenKeys(IRules rules, IBuckets buckets, RequestMatcher
             return null;
         }
 
-        var matching = MatchAsync(request, isFree: false, CancellationToken.None);
+        var matching = MatchAsync(request, CancellationToken.None);
         return matching is { IsCompletedSuccessfully: true, Result: { Failed: null } chosen } ? chosen.Calls : null;
     }
 
-    /// <summary>Returns the calls of a request with their final keys; see <see cref="RequestMatcher.Match"/>.</summary>
-    public async ValueTask<ChosenCalls> MatchAsync(ThrottleRequest request, bool isFree, CancellationToken cancellationToken)
-    {
-        while (true)
-        {
-            var calls = matcher.Match(rules.Current, request, isFree);
-            if (!AreOpen(calls))
-            {
-                return new(calls, Failed: null);
-            }
+    /// <summary>Returns the calls of a request for permits, with their final keys.</summary>
+    public ValueTask<ChosenCalls> MatchAsync(in ThrottleRequest request, CancellationToken cancellationToken) =>
+        MatchAsync(request, isFree: false, needsPermits: true, cancellationToken);
 
-            var answers = await Task.WhenAll(calls.Select(call => IsInUseAsync(call, cancellationToken))).ConfigureAwait(false);
-            if (!Array.Exists(answers, answer => answer.IsStale))
-            {
-                return Choose(calls, answers);
-            }
-        }
-    }
+    /// <summary>The same for a refund, a start or a pause; see <see cref="RequestMatcher.Match"/>.</summary>
+    public ValueTask<ChosenCalls> MatchEarlierAsync(in ThrottleRequest request, bool isFree, CancellationToken cancellationToken) =>
+        MatchAsync(request, isFree, needsPermits: false, cancellationToken);
 
-    /// <summary>Asks the rule and its overflow targets, because they pay under one key.</summary>
-    private async Task<Answer<bool>> IsInUseAsync(BucketCall call, CancellationToken cancellationToken)
-    {
-        if (call.WrittenKey is not { } written)
-        {
-            return new(false);
-        }
-
-        foreach (var index in call.Set.ChainOf(call.Index))
-        {
-            var bucket = new BucketCall(call.Set, index, written, 0).By(null);
-            var standing = await buckets.RunAsync(bucket, new StandingOp(), cancellationToken).ConfigureAwait(false);
-            if (!standing.IsAnswered)
-            {
-                return standing.Without<bool>();
-            }
-
-            if (standing.Value is { IsUsed: true })
-            {
-                return new(true);
-            }
-        }
-
-        return new(false);
-    }
-
-    private ChosenCalls Choose(BucketCall[] calls, Answer<bool>[] answers)
+    private static ChosenCalls Collect(BucketCall[] calls, Answer<BucketCall>[] answers)
     {
         var known = new List<BucketCall>();
         var failed = new List<BucketCall>();
@@ -94,7 +56,7 @@ internal sealed class WrittenKeys(IRules rules, IBuckets buckets, RequestMatcher
         {
             if (answer.IsAnswered)
             {
-                known.Add(answer.Value ? matcher.Spellings.WithKey(call, call.WrittenKey!) : call with { WrittenKey = null });
+                known.Add(answer.Value);
             }
             else
             {
@@ -105,5 +67,25 @@ internal sealed class WrittenKeys(IRules rules, IBuckets buckets, RequestMatcher
 
         var unanswered = failed.Count == 0 ? null : new BucketRequests([.. failed], BucketRequests.One) { Answers = [.. errors] };
         return new([.. known.DistinctBy(call => call.Bucket)], unanswered);
+    }
+
+    private async ValueTask<ChosenCalls> MatchAsync(
+        ThrottleRequest request, bool isFree, bool needsPermits, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            var calls = matcher.Match(rules.Current, request, isFree);
+            if (!AreOpen(calls))
+            {
+                return new(calls, Failed: null);
+            }
+
+            var spelled = new SpelledBuckets(buckets, matcher, request, cancellationToken) { NeedsPermits = needsPermits };
+            var answers = await Task.WhenAll(calls.Select(spelled.ChooseAsync)).ConfigureAwait(false);
+            if (!Array.Exists(answers, answer => answer.IsStale))
+            {
+                return Collect(calls, answers);
+            }
+        }
     }
 }

@@ -58,6 +58,15 @@ internal sealed record CustomerKeys(RuleSet Rules, string Value, string? Attribu
 
     private bool IsValue(string text) => text == Value || text == _bound;
 
-    private bool IsValue(KeyPart part, string text) =>
-        (Attribute is null || part.Attribute == Attribute) && (IsValue(text) || (part.Normalize(Value) is var normal && (text == normal || text == BucketKey.Bound(normal))));
+    private bool IsValue(KeyPart part, string text)
+    {
+        if (Attribute is not null && part.Attribute != Attribute)
+        {
+            return false;
+        }
+
+        var normal = part.Normalize(Value);
+        var isSameCredential = AuthScheme.IsIn(part.Attribute) && AuthScheme.Respell(text) == AuthScheme.Respell(normal);
+        return IsValue(text) || text == normal || text == BucketKey.Bound(normal) || isSameCredential;
+    }
 }

@@ -59,6 +59,22 @@ public sealed class ClusterFormatTests
         Assert.Equal(isRefused ? typeof(ArgumentException) : null, ofGrain?.GetType());
     }
 
+    [Theory]
+    [InlineData(ClusterFormat.SharedKeys - 1, "bearer T")]
+    [InlineData(ClusterFormat.SharedKeys, "Bearer T")]
+    public async Task Spelling_BesideAnOldSilo_HasTheKeyThatThisSiloWouldMake(int format, string key)
+    {
+        await using var cluster = await ThrottleCluster.StartAsync(new()
+        {
+            Silos = 1,
+            Services = services => services.AddSingleton(new SiloFormat(format)),
+        });
+        await cluster.Rules.ReplaceAsync([LimitBy.SlidingLog("daily", 5, "1d", "authorization")]);
+        var throttle = cluster.Client.ServiceProvider.GetRequiredService<IThrottle>();
+
+        Assert.Equal(key, (await throttle.AcquireAsync([("authorization", "bearer T")])).Key);
+    }
+
     [Fact]
     public async Task Refunds_UnderTwoPlans_FindTheirPayer()
     {

@@ -58,13 +58,37 @@ public sealed class WrittenKeyTests
         Assert.False((await engine.AcquireAsync(Request)).IsAllowed);
     }
 
+    [Theory]
+    [InlineData(null, false)]
+    [InlineData("job", true)]
+    public async Task Look_ThatFailsBesideASharedBucketInUse_LetsThatDecideUnlessItMayBeARepeat(string? id, bool failsOpen)
+    {
+        await using var local = new LocalThrottle([LimitBy.Credits("wallet", 100, 1, "authorization")]);
+        await local.AcquireAsync(Request);
+        var engine = EngineOf(local, new(local.Buckets) { Fails = true });
+
+        var decision = await engine.AcquireAsync(Request with { Id = id is null ? null : new(id) });
+
+        Assert.Equal((failsOpen, failsOpen), (decision.IsAllowed, decision.Error is not null));
+    }
+
+    [Theory]
+    [InlineData("bearer T")]
+    [InlineData("Bearer T")]
+    public void Customer_InAnySpellingOfTheScheme_HasTheKeysOfAll(string value)
+    {
+        var customer = new CustomerKeys(new([LimitBy.Credits("wallet", 100, 0, "authorization")]), value, Attribute: null);
+
+        Assert.Equal([true, true, false], ((string[])["BEARER T", "Bearer T", "Bearer t"]).Select(key => customer.Has("wallet", key)));
+    }
+
     [Fact]
     public async Task Refund_WhoseLookFails_ReportsTheFailureAndPaysNothing()
     {
         await using var local = new LocalThrottle([LimitBy.Credits("wallet", 100, 10, "authorization")]);
         await local.AcquireAsync(Request);
 
-        var refund = await EngineOf(local, new(local.Buckets) { Fails = true }).ReturnAsync(Request);
+        var refund = await EngineOf(local, new(local.Buckets) { Fails = true }).ReturnAsync(Request with { Id = new("job") });
 
         Assert.NotNull(refund.Rules[0].Error);
         Assert.Equal((10, 9), (await LeftAsync(local, "wallet", "bearer T"), await LeftAsync(local, "wallet", "Bearer T")));
@@ -106,7 +130,7 @@ public sealed class WrittenKeyTests
         public ValueTask<Answer<TResult>> RunAsync<TResult>(BucketCall call, IBucketOp<TResult> op, CancellationToken cancellationToken)
         {
             Looks += op is StandingOp ? 1 : 0;
-            return op is StandingOp && Fails
+            return op is StandingOp && Fails && call.Key == "bearer T"
                 ? new(Answer<TResult>.Failed(Failure.Of(FailureReason.NoAnswer)))
                 : inner.RunAsync(call, op, cancellationToken);
         }

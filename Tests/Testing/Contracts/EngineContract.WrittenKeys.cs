@@ -109,6 +109,58 @@ public abstract partial class EngineContract
     }
 
     [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Spelling_WhoseOwnBucketIsSpent_ReachesTheSharedBalance(bool hasQuota)
+    {
+        var wallet = LimitBy.Credits("wallet", 100, 0, "authorization");
+        var quota = LimitBy.SlidingLog("api", 1, "1d", "authorization") with { Overflow = "wallet" };
+        await using var engine = await StartAsync(hasQuota ? [quota, wallet] : [wallet]);
+        var request = Spelled("authorization", "bearer T") with { Cost = 2 };
+        await CreditAsync(engine, "wallet", "bearer T", 3, "order-1");
+        var last = request with { Id = new("job") };
+        await engine.Throttle.AcquireAsync(last);
+        Assert.Equal(("bearer T", false), KeyAndOutcome(await engine.Throttle.AcquireAsync(request)));
+
+        await CreditAsync(engine, "wallet", "Bearer T", 10, "order-2");
+
+        Assert.Equal(("bearer T", true), KeyAndOutcome(await engine.Throttle.AcquireAsync(last)));
+        Assert.Equal(("Bearer T", true), KeyAndOutcome(await engine.Throttle.AcquireAsync(request)));
+        Assert.Equal((1, 8), (await LeftAtAsync(engine, "wallet", "bearer T"), await LeftAtAsync(engine, "wallet", "Bearer T")));
+    }
+
+    [Fact]
+    public async Task Spelling_ThatGetsABalanceAfterItHasPaid_RepeatsAndRefundsAtThePayer()
+    {
+        await using var engine = await StartAsync(LimitBy.Credits("wallet", 100, 0, "authorization"));
+        var request = Spelled("authorization", "bearer T") with { Cost = 4, Id = new("job") };
+        await CreditAsync(engine, "wallet", "Bearer T", 10, "order-1");
+        await engine.Throttle.AcquireAsync(request);
+        await CreditAsync(engine, "wallet", "bearer T", 10, "order-2");
+
+        await engine.Throttle.AcquireAsync(request);
+        Assert.Equal((10, 6), (await LeftAtAsync(engine, "wallet", "bearer T"), await LeftAtAsync(engine, "wallet", "Bearer T")));
+
+        await engine.Throttle.ReturnAsync(request);
+        await engine.Throttle.ReturnAsync(request);
+        Assert.Equal((10, 10), (await LeftAtAsync(engine, "wallet", "bearer T"), await LeftAtAsync(engine, "wallet", "Bearer T")));
+    }
+
+    [Fact]
+    public async Task Spelling_OfTwoValuesUnderAnOverrideOfOne_KeepsItInOneBucket()
+    {
+        await using var engine = await StartAsync(LimitBy.TokenBucket("api", 1, "1/h", "authorization", "path"));
+        await OverrideAsync(engine, "bearer T|*", Hourly(7));
+
+        foreach (var (i, path) in new[] { "/a/", "/a;1", "/a" }.Index())
+        {
+            Attributes attributes = [("authorization", "bearer T"), ("path", path)];
+            var decision = await engine.Throttle.AcquireAsync(attributes.WithSpellings(OtherSpellings.All));
+            Assert.Equal(("bearer T|/a", 6 - i), (decision.Key, decision.Remaining));
+        }
+    }
+
+    [Theory]
     [InlineData("bearer T", 18)]
     [InlineData("bearer U", 19)]
     public async Task Spelling_OfACallerWithAPlan_KeepsThePlan(string value, long remaining)

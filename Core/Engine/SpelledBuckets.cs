@@ -1,0 +1,142 @@
+using Throttle.Core.Buckets;
+using Throttle.Core.Buckets.Ops;
+using Throttle.Core.Limiters;
+
+namespace Throttle.Core.Engine;
+
+/// <summary>Chooses between the bucket of a request's own spelling and the shared one, by looking at them.</summary>
+/// <remarks>A rule and its overflow targets pay under one key, so each look is at all of them.</remarks>
+internal sealed class SpelledBuckets(IBuckets buckets, RequestMatcher matcher, ThrottleRequest request, CancellationToken cancellationToken)
+{
+    /// <summary>Whether the request asks for permits, so that it should go where it can get them.</summary>
+    public bool NeedsPermits { get; init; }
+
+    /// <summary>Returns the call with its final key.</summary>
+    public async Task<Answer<BucketCall>> ChooseAsync(BucketCall open)
+    {
+        if (open.WrittenKey is not { } written)
+        {
+            return new(open);
+        }
+
+        var shared = open with { WrittenKey = null };
+        var own = matcher.Spellings.WithKey(shared, written);
+        var isUsed = buckets.HaveOlderOwner ? new(true) : await IsUsedAsync(own).ConfigureAwait(false);
+        if (!isUsed.IsAnswered)
+        {
+            var mayShare = !isUsed.IsStale && await MayShareAfterFailureAsync(shared).ConfigureAwait(false);
+            return mayShare ? new(shared) : isUsed.Without<BucketCall>();
+        }
+
+        if (!isUsed.Value)
+        {
+            return new(shared);
+        }
+
+        if (await FindPayerAsync(own, shared).ConfigureAwait(false) is { } payer)
+        {
+            return payer;
+        }
+
+        var needsSharedBalance = NeedsPermits && await NeedsBalanceOfAsync(shared, own).ConfigureAwait(false);
+        return new(needsSharedBalance ? shared : own);
+    }
+
+    private static bool MayHaveBalance(BucketCall call) =>
+        call.Set.ChainOf(call.Index).Any(index => call.Set.Rules[index].AllLimits.Any(limit => limit is CreditsSpec));
+
+    private static bool IsKnown(RequestTrace trace) => trace.State is not null || trace.PassedOn != default || trace.HasReceipt;
+
+    private Task<Answer<bool>> IsUsedAsync(BucketCall call) => AnyAsync(call, new StandingOp(), standing => standing is { IsUsed: true });
+
+    /// <summary>
+    /// While the store is down, each new spelling would fail open, although the shared bucket is in memory. But a repeat must not pay twice.
+    /// </summary>
+    private async Task<bool> MayShareAfterFailureAsync(BucketCall shared)
+    {
+        if (request.Id is not null && MayHaveBalance(shared))
+        {
+            return false;
+        }
+
+        var isUsed = await IsUsedAsync(shared).ConfigureAwait(false);
+        return isUsed.Value;
+    }
+
+    /// <summary>Returns the call whose bucket knows the request's id, or the failure to ask; null if there is no such bucket.</summary>
+    private async Task<Answer<BucketCall>?> FindPayerAsync(BucketCall own, BucketCall shared)
+    {
+        if (request.Id is not { } id)
+        {
+            return null;
+        }
+
+        var receipt = id.IsOfRefund ? RequestNote.ReceiptId("refund", id.Text) : default;
+        var find = new FindRequestOp(RequestNote.IdOf(id.Text), receipt);
+        foreach (var call in new[] { own, shared })
+        {
+            var isKnown = await AnyAsync(call, find, IsKnown).ConfigureAwait(false);
+            if (!isKnown.IsAnswered)
+            {
+                return isKnown.Without<BucketCall>();
+            }
+
+            if (isKnown.Value)
+            {
+                return new(call);
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>A spent bucket of the request's spelling must not keep a customer from the credits under the shared key.</summary>
+    private async Task<bool> NeedsBalanceOfAsync(BucketCall shared, BucketCall own)
+    {
+        if (!MayHaveBalance(shared) || !await LacksPermitsAsync(own).ConfigureAwait(false))
+        {
+            return false;
+        }
+
+        var hasCredits = await AnyAsync(shared, new StandingOp(), standing => standing is { IsUsed: true, Balance: > 0 }).ConfigureAwait(false);
+        return hasCredits.Value;
+    }
+
+    private async Task<bool> LacksPermitsAsync(BucketCall head)
+    {
+        BucketCall? next = head;
+        while (next is { } call)
+        {
+            var level = await buckets.RunAsync(call, new PeekOp(call.Permits), cancellationToken).ConfigureAwait(false);
+            if (level is not { IsAnswered: true, Value: { IsAllowed: false, IsPaused: false } } || !call.Rule.Limit.HasBuckets)
+            {
+                return false;
+            }
+
+            next = matcher.OverflowOf(call, request);
+        }
+
+        return true;
+    }
+
+    /// <summary>Whether the result of an operation passes a test under the rule of a call, or under one of its targets.</summary>
+    private async Task<Answer<bool>> AnyAsync<TResult>(BucketCall call, IBucketOp<TResult> op, Predicate<TResult> test)
+    {
+        foreach (var index in call.Set.ChainOf(call.Index))
+        {
+            var bucket = new BucketCall(call.Set, index, call.Key, 0).By(null);
+            var answer = await buckets.RunAsync(bucket, op, cancellationToken).ConfigureAwait(false);
+            if (!answer.IsAnswered)
+            {
+                return answer.Without<bool>();
+            }
+
+            if (test(answer.Value))
+            {
+                return new(true);
+            }
+        }
+
+        return new(false);
+    }
+}
