@@ -23,12 +23,17 @@ internal sealed class PageRules(RulesInForce rules, ServerComparison server)
             return false;
         }
 
-        var conditions = set.Rules[index].Match;
-        var ofMethod = conditions.FirstOrDefault(one => one is { Attribute: AttributeNames.Method, Kind: ConditionKind.Matches });
-        var methods = ofMethod?.Patterns;
-        return methods is not null
-            && !methods.Any(method => IsLook(method) || method.Contains('*', StringComparison.Ordinal))
-            && handlerMethods.Any(method => methods.Contains(method, StringComparer.OrdinalIgnoreCase));
+        var ofMethod = set.Rules[index].Match.FirstOrDefault(one => one is { Attribute: AttributeNames.Method, Patterns.Count: > 0 });
+        if (ofMethod is null || ofMethod.Patterns.Any(method => method.Contains('*', StringComparison.Ordinal)))
+        {
+            return false;
+        }
+
+        bool IsMeant(string method) =>
+            ofMethod.Patterns.Contains(method, StringComparer.OrdinalIgnoreCase) == (ofMethod.Kind == ConditionKind.Matches);
+
+        var countsLooks = ofMethod.Kind == ConditionKind.Matches ? ofMethod.Patterns.Any(IsLook) : IsMeant(HttpMethods.Get);
+        return !countsLooks && handlerMethods.Any(method => !IsLook(method) && IsMeant(method));
     }
 
     /// <summary>Completes when <see cref="ForMethod"/> can answer for a request, or the server has not answered in time.</summary>

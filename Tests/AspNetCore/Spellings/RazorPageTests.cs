@@ -21,6 +21,21 @@ public sealed class RazorPageTests
         Assert.Equal(Requests, await RunAsync(site, "HEAD /signup", "sign-up-form"));
     }
 
+    [Theory]
+    [InlineData(ConditionKind.Not, "GET", Requests)]
+    [InlineData(ConditionKind.Not, "GET HEAD", Requests)]
+    [InlineData(ConditionKind.Matches, "POST HEAD", Limit)]
+    [InlineData(ConditionKind.Matches, "POST GET", Limit)]
+    [InlineData(ConditionKind.Not, "DELETE", Limit)]
+    public async Task Page_ThatNamesARuleWithoutGet_DoesNotCountItsForm(ConditionKind kind, string methods, int runs)
+    {
+        var ofMethod = new Condition("method", [.. methods.Split(' ')]) { Kind = kind };
+        var rule = LimitedSite.SignUpRule with { Match = [ofMethod, new("path", "/signup")] };
+        await using var site = await LimitedSite.StartAsync(SiteKind.RazorPages, [rule]);
+
+        Assert.Equal(runs, await RunAsync(site, "GET /signup", "sign-up-form"));
+    }
+
     [Fact]
     public async Task Head_OfAPageWithOnHead_IsNotCountedAsGet()
     {
