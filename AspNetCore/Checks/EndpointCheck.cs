@@ -6,7 +6,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
-using Throttle.AspNetCore.Endpoints;
 using Throttle.AspNetCore.Requests;
 using Throttle.Core;
 using Throttle.Core.Limiters;
@@ -37,10 +36,15 @@ internal sealed partial class EndpointCheck(IServiceProvider services) : IStartC
         if ((parts is not null || AttributeUses.IsKnownTo(typeof(ThrottleAttribute), Application) ? FindEndpoints(log) : []) is { } endpoints)
         {
             var faults = OfAttributes(parts, endpoints).Concat(endpoints.SelectMany(Replaced)).Concat(OfPipeline(parts, endpoints));
-            faults = parts is { HasMiddleware: true } ? faults.Concat(OfMatchingRules(endpoints)) : faults;
+            faults = parts is { HasMiddleware: true } ? faults.Concat(OfExemptions(endpoints)) : faults;
             foreach (var fault in faults.Distinct(StringComparer.Ordinal))
             {
                 LogFault(log, fault);
+            }
+
+            if (parts is { HasMiddleware: true } && RulesInForce.Of(services) is { } rules)
+            {
+                services.GetRequiredService<CoverageCheck>().Run(rules);
             }
 
             _ = services.GetService<ServerComparison>()?.StartAsync();
@@ -115,26 +119,15 @@ internal sealed partial class EndpointCheck(IServiceProvider services) : IStartC
         }
     }
 
-    private IEnumerable<string> OfMatchingRules(IReadOnlyList<Endpoint> endpoints)
+    private IEnumerable<string> OfExemptions(IReadOnlyList<Endpoint> endpoints)
     {
         var hasOwnLimiter = services.GetServices<IConfigureOptions<RateLimiterOptions>>().Any();
-        var exempt =
+        return
             from endpoint in endpoints
             where !hasOwnLimiter && endpoint.Metadata.GetMetadata<IThrottleMetadata>() is null
             where endpoint.Metadata.GetMetadata<DisableRateLimitingAttribute>() is not null
             select $"Endpoint '{endpoint.DisplayName}' is still limited, because DisableRateLimiting is for .NET's own limiter. "
                 + "Use DisableThrottle";
-        if (RulesInForce.Of(services) is not { } rules)
-        {
-            return exempt;
-        }
-
-        var options = services.GetRequiredService<IOptions<ThrottleMiddlewareOptions>>().Value;
-        var coverage = new RuleCoverage(EndpointOutlines.Of(endpoints, options));
-
-        // The rules of a cluster may name the routes of other applications.
-        var deadRoutes = services.GetService<IThrottle>() is { AnswersAtOnce: true } ? DeadRoutes.Find(rules, endpoints, options) : [];
-        return exempt.Concat(coverage.FindPartial(rules)).Concat(deadRoutes);
     }
 
     /// <summary>Whether a rule would match requests if the middleware asked it.</summary>

@@ -77,8 +77,28 @@ internal sealed class MissingAttributes
 
     private static string LettersOf(string name) => string.Concat(name.Where(char.IsLetterOrDigit));
 
+    /// <summary>If some patterns of a path lack a name in braces that the rule needs, it returns the rule with only these.</summary>
+    private Rule WithIncompletePatterns(Rule rule)
+    {
+        var needed = RuleView.ParametersOf(rule.Match).Intersect(RuleNames.RequiredBy(rule), StringComparer.Ordinal);
+        if (needed.FirstOrDefault(name => !_source.Names.Contains(name)) is not { } parameter)
+        {
+            return rule;
+        }
+
+        return rule with { Match = [.. rule.Match.Select(Narrow)] };
+
+        Condition Narrow(Condition condition)
+        {
+            var isOfPath = condition.Kind == ConditionKind.Matches && Spelling.IsPath(condition.Attribute);
+            var lacking = condition.Patterns.Where(pattern => !pattern.Contains($"{{{parameter}}}", StringComparison.Ordinal)).ToList();
+            return isOfPath && lacking.Count > 0 ? condition with { Patterns = [.. lacking] } : condition;
+        }
+    }
+
     private Suspect? SuspectOf(Rule rule, bool isNamed)
     {
+        rule = isNamed ? rule : WithIncompletePatterns(rule);
         var asked = isNamed ? rule with { Match = [] } : rule;
         var parameters = RuleView.ParametersOf(rule.Match);
         var required = RuleNames.RequiredBy(asked).Except(parameters, StringComparer.Ordinal);

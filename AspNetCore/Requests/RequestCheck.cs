@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
+using Throttle.AspNetCore.Checks;
 using Throttle.Core;
 using Throttle.Core.Rules;
 
@@ -10,7 +11,12 @@ namespace Throttle.AspNetCore.Requests;
 
 /// <summary>Warns once of each mistake in the setup that only a request shows.</summary>
 internal sealed class RequestCheck(
-    IServiceProvider services, IOptions<ThrottleMiddlewareOptions> options, RulesInForce inForce, RegisteredParts parts, SetupLog log)
+    IServiceProvider services,
+    IOptions<ThrottleMiddlewareOptions> options,
+    RulesInForce inForce,
+    RegisteredParts parts,
+    CoverageCheck coverage,
+    SetupLog log)
 {
     private readonly ThrottleMiddlewareOptions _options = options.Value;
     private volatile bool _knowsProxy;
@@ -39,6 +45,7 @@ internal sealed class RequestCheck(
 
         if (rules is not null)
         {
+            coverage.Run(rules);
             var joinsQueues = _options.MaxWait == TimeSpan.Zero && parts.HasMiddleware;
             log.Watch(rules, name: "", Describe, joinsQueues)?.Check(attributes, context.Request.Headers, asked);
         }

@@ -46,6 +46,7 @@ public static class ThrottleApplication
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IStartupFilter, EarlyDenials>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IStartupFilter, PathBases>());
         services.TryAddSingleton<RulesInForce>();
+        services.TryAddSingleton<CoverageCheck>();
         services.TryAddSingleton<ServerComparison>();
         services.TryAddSingleton<PageRules>();
         services.TryAddSingleton<DecisionLog>();

@@ -110,6 +110,30 @@ public sealed class SetupWarningTests
     }
 
     [Fact]
+    public async Task Pattern_WithoutTheParameterOfTheKey_IsNamedAtItsFirstRequest()
+    {
+        var rule = Twice("path", "", "id") with { Match = [new("path", ["/Orders/Details/{id}", "/Orders/Details"])] };
+        await using var app = await StartAsync(rule);
+
+        await app.AskAsync("/Orders/Details/7");
+        AssertLogged(app, null);
+        await app.AskAsync("/Orders/Details?id=7");
+        AssertLogged(app, "they lack the attribute 'id'");
+    }
+
+    [Fact]
+    public async Task Rule_ThatAnEditMakesPartial_IsNamedOnceAtTheNextRequest()
+    {
+        IRules? rules = null;
+        await using var app = await StartAsync(Twice("path", "/**"), app => rules = app.Services.GetRequiredService<IRules>());
+
+        await rules!.ReplaceAsync([Twice("path", "/Home/Index")]);
+        await app.StatusesAsync(2, "/");
+
+        AssertLogged(app, "but not '/Home' or '/'");
+    }
+
+    [Fact]
     public void Application_WhoseCodeAsksNoThrottle_IsToldFromOneThatDoes()
     {
         _ = System.Reflection.Assembly.Load("Throttle.Samples.Middleware");
