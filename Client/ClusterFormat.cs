@@ -53,7 +53,7 @@ internal sealed partial class ClusterFormat(
         return format <= (isCurrent ? seen.Format : Look(manifests));
     }
 
-    /// <summary>Whether a silo is known to lack this format. Unlike <see cref="Has"/>, it does not assume that of an unknown silo.</summary>
+    /// <summary>Whether a silo is known to lack this format. Unlike <see cref="Has"/>, it ignores an unknown silo.</summary>
     public bool HasSiloWithout(int format) =>
         !Has(format) && manifests!.Current.Silos.Any(silo => !silo.Key.IsClient && FormatOf(silo.Value) < format);
 

@@ -109,7 +109,7 @@ internal sealed class KeySpellings(KeyOverrides overrides, MonotonicClock clock)
         _ => true,
     };
 
-    /// <summary>Returns the key for an override of the rule or of a target that names the request's spelling; null if there is none.</summary>
+    /// <summary>Returns the key for an override of the rule or of a target that names the request's spelling, or null.</summary>
     private string? FindOverriddenKey(in BucketCall normal, string written)
     {
         var now = clock.Now;

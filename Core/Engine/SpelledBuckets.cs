@@ -45,12 +45,14 @@ internal sealed class SpelledBuckets(IBuckets buckets, RequestMatcher matcher, T
     private static bool MayHaveBalance(BucketCall call) =>
         call.Set.ChainOf(call.Index).Any(index => call.Set.Rules[index].AllLimits.Any(limit => limit is CreditsSpec));
 
+    private static bool HasCredits(Standing standing) => standing is { IsUsed: true, Balance: > 0 };
+
     private static bool IsKnown(RequestTrace trace) => trace.State is not null || trace.PassedOn != default || trace.HasReceipt;
 
     private Task<Answer<bool>> IsUsedAsync(BucketCall call) => AnyAsync(call, new StandingOp(), standing => standing is { IsUsed: true });
 
     /// <summary>
-    /// While the store is down, each new spelling would fail open, although the shared bucket is in memory. But a repeat must not pay twice.
+    /// While the store is down, a new spelling must not pass a shared bucket that is in memory. But a repeat must not pay twice.
     /// </summary>
     private async Task<bool> MayShareAfterFailureAsync(BucketCall shared)
     {
@@ -98,7 +100,7 @@ internal sealed class SpelledBuckets(IBuckets buckets, RequestMatcher matcher, T
             return false;
         }
 
-        var hasCredits = await AnyAsync(shared, new StandingOp(), standing => standing is { IsUsed: true, Balance: > 0 }).ConfigureAwait(false);
+        var hasCredits = await AnyAsync(shared, new StandingOp(), HasCredits).ConfigureAwait(false);
         return hasCredits.Value;
     }
 
