@@ -45,7 +45,7 @@ internal sealed class SpelledBuckets(IBuckets buckets, RequestMatcher matcher, T
     private static bool MayHaveBalance(BucketCall call) =>
         call.Set.ChainOf(call.Index).Any(index => call.Set.Rules[index].AllLimits.Any(limit => limit is CreditsSpec));
 
-    private static bool HasCredits(Standing standing) => standing is { IsUsed: true, Balance: > 0 };
+    private static bool HasCredits(Standing? standing) => standing is { IsUsed: true, Balance: > 0 };
 
     private static bool IsKnown(RequestTrace trace) => trace.State is not null || trace.PassedOn != default || trace.HasReceipt;
 
@@ -122,7 +122,7 @@ internal sealed class SpelledBuckets(IBuckets buckets, RequestMatcher matcher, T
     }
 
     /// <summary>Whether the result of an operation passes a test under the rule of a call, or under one of its targets.</summary>
-    private async Task<Answer<bool>> AnyAsync<TResult>(BucketCall call, IBucketOp<TResult> op, Predicate<TResult> test)
+    private async Task<Answer<bool>> AnyAsync<TResult>(BucketCall call, IBucketOp<TResult> op, Predicate<TResult?> test)
     {
         foreach (var index in call.Set.ChainOf(call.Index))
         {
