@@ -71,6 +71,7 @@ public sealed class AllFrontsTests : IAsyncLifetime
         foreach (var (part, written, normal, application) in rows)
         {
             var value = new[] { normal, application, written }.First(cell => cell != RequestTable.Refused);
+            value = InKey(front, value);
             var key = _node.Node.Rules.Current.Rules.Single(rule => rule.Id == part).KeyOf(new Attributes(part, value).BoundInKeys());
             await _node.Node.Throttle.RunAsync(part, key, new ResetOp());
 
@@ -89,6 +90,14 @@ public sealed class AllFrontsTests : IAsyncLifetime
             Assert.Equal((written, !isRefused, isRefused ? 1000L : 999L), (written, isAccepted, remaining));
         }
     }
+
+    /// <summary>A key has no parameters and no last slash. The options of this middleware keep the slash.</summary>
+    private static string InKey(string front, string value) => value switch
+    {
+        "/a;b=c" => "/a",
+        "/api/" or "/login/" when front != "middleware" => value.TrimEnd('/'),
+        _ => value,
+    };
 
     /// <summary>The table and long values. Rows without a host or an address are left out, because they name no bucket.</summary>
     private static IEnumerable<(string Part, string Written, string Normal, string Application)> Rows() =>
