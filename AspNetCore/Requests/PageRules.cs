@@ -1,7 +1,5 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc.RazorPages;
-using Throttle.AspNetCore.Checks;
-using Throttle.AspNetCore.Endpoints;
 using Throttle.Core.Rules;
 
 namespace Throttle.AspNetCore.Requests;

@@ -3,7 +3,6 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
-using Throttle.AspNetCore.Checks;
 using Throttle.Core;
 using Throttle.Core.Rules;
 

@@ -4,7 +4,6 @@ using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
-using Throttle.AspNetCore.Checks;
 using Throttle.Core;
 using Throttle.Hosting.Checks;
 using Throttle.Hosting.Engines;

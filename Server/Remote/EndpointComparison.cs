@@ -1,5 +1,4 @@
 using Grpc.Core;
-using Throttle.AspNetCore.Checks;
 using Throttle.AspNetCore.Requests;
 using Throttle.Core;
 using Throttle.Core.Outlines;

@@ -3,10 +3,10 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc.Controllers;
 using Microsoft.AspNetCore.Mvc.RazorPages;
 using Microsoft.AspNetCore.Routing;
-using Throttle.AspNetCore.Requests;
+using Throttle.AspNetCore.Endpoints;
 using Throttle.Core.Outlines;
 
-namespace Throttle.AspNetCore.Endpoints;
+namespace Throttle.AspNetCore.Requests;
 
 /// <summary>Describes the endpoints of an application as plain data.</summary>
 internal static class EndpointOutlines

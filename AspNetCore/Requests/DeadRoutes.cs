@@ -1,11 +1,10 @@
 using Microsoft.AspNetCore.Http;
 using Throttle.AspNetCore.Endpoints;
-using Throttle.AspNetCore.Requests;
 using Throttle.Core;
 using Throttle.Core.Rules;
 using Throttle.Core.Rules.Matching;
 
-namespace Throttle.AspNetCore.Checks;
+namespace Throttle.AspNetCore.Requests;
 
 /// <summary>Compares the routes of rules with those of the application's endpoints.</summary>
 internal static class DeadRoutes

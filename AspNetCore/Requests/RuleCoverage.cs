@@ -1,10 +1,9 @@
-using Throttle.AspNetCore.Requests;
 using Throttle.Core.Limiters;
 using Throttle.Core.Outlines;
 using Throttle.Core.Rules;
 using Throttle.Core.Rules.Matching;
 
-namespace Throttle.AspNetCore.Checks;
+namespace Throttle.AspNetCore.Requests;
 
 /// <summary>Compares the paths of rules with those of an application's handlers. It runs in the process that has the rules.</summary>
 internal sealed class RuleCoverage(ApplicationOutline outline)

@@ -2,12 +2,10 @@ using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
-using Throttle.AspNetCore.Endpoints;
-using Throttle.AspNetCore.Requests;
 using Throttle.Core;
 using Throttle.Core.Outlines;
 
-namespace Throttle.AspNetCore.Checks;
+namespace Throttle.AspNetCore.Requests;
 
 /// <summary>
 /// Lets the server of a remote throttle compare the application's endpoints with its rules, which the application may not read.

@@ -1,12 +1,10 @@
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
-using Throttle.AspNetCore.Endpoints;
-using Throttle.AspNetCore.Requests;
 using Throttle.Core;
 using Throttle.Core.Rules;
 
-namespace Throttle.AspNetCore.Checks;
+namespace Throttle.AspNetCore.Requests;
 
 /// <summary>Compares the application's endpoints with the rules that this process has, at the start and after each edit.</summary>
 internal sealed class CoverageCheck(
