@@ -14,6 +14,8 @@ namespace Throttle.Client.Shards;
 /// </summary>
 internal sealed class HomeRoutes(IServiceProvider services) : IShardRoutes, IGrainDirectoryResolver, IGrainDirectory
 {
+    // It is read at once, because Orleans also asks for a directory when a late message reaches a disposed silo.
+    private readonly bool _isHost = services.GetRequiredService<IServiceProviderIsService>().IsService(typeof(IOwnedBuckets));
     private volatile Seen? _seen;
 
     // Orleans creates its directories before these services.
@@ -30,8 +32,7 @@ internal sealed class HomeRoutes(IServiceProvider services) : IShardRoutes, IGra
     public bool TryResolveGrainDirectory(
         GrainType grainType, GrainProperties? properties, [NotNullWhen(true)] out IGrainDirectory? grainDirectory)
     {
-        var isHost = services.GetRequiredService<IServiceProviderIsService>().IsService(typeof(IOwnedBuckets));
-        grainDirectory = !isHost && grainType.Equals(ShardCache.Buckets) ? this : null;
+        grainDirectory = !_isHost && grainType.Equals(ShardCache.Buckets) ? this : null;
         return grainDirectory is not null;
     }
 

@@ -21,8 +21,16 @@ internal sealed class ThrottleDirectory(IServiceProvider services, DirectorySetu
 
     public bool TryResolveGrainDirectory(GrainType grainType, GrainProperties? properties, [NotNullWhen(true)] out IGrainDirectory? grainDirectory)
     {
-        var isOurs = GrainClasses.All.Select(services.GetRequiredService<GrainTypeResolver>().GetGrainType).Contains(grainType);
-        grainDirectory = isOurs ? services.GetKeyedService<IGrainDirectory>(ThrottleProviders.GrainDirectory) ?? setup.GetDistributed(services) : null;
+        try
+        {
+            grainDirectory = FindDirectory(grainType);
+        }
+        catch (ObjectDisposedException)
+        {
+            // A late message has reached a disposed silo. Orleans would let the exception end the process.
+            grainDirectory = null;
+        }
+
         return grainDirectory is not null;
     }
 
@@ -40,6 +48,12 @@ internal sealed class ThrottleDirectory(IServiceProvider services, DirectorySetu
     {
         var patience = IsPrivate() ? PatienceIfPrivate : PatienceIfShared;
         return services.GetRequiredService<JoinCheck>().RunAsync(patience, cancellationToken);
+    }
+
+    private IGrainDirectory? FindDirectory(GrainType grainType)
+    {
+        var isOurs = GrainClasses.All.Select(services.GetRequiredService<GrainTypeResolver>().GetGrainType).Contains(grainType);
+        return isOurs ? services.GetKeyedService<IGrainDirectory>(ThrottleProviders.GrainDirectory) ?? setup.GetDistributed(services) : null;
     }
 
     private bool IsPrivate() =>
