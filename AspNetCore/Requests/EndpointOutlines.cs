@@ -15,7 +15,7 @@ internal static class EndpointOutlines
     {
         var routes = endpoints.OfType<RouteEndpoint>().Where(AsksMatchingRules);
         var handlers = routes.GroupBy(HandlerOf).Select(handler => handler.SelectMany(EndpointPaths.Of).ToArray());
-        var pathBases = options.PathBases.Select(pathBase => pathBase.Value!);
+        var pathBases = options.PathBases.All.Select(pathBase => pathBase.Value!);
         return new([.. handlers.Where(paths => paths.Length > 1)], [.. PagesOf(endpoints)], [.. pathBases], options.Ignored);
     }
 

@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using Microsoft.AspNetCore.Http;
 using Throttle.AspNetCore.Endpoints;
+using Throttle.AspNetCore.Pipelines;
 using Throttle.Core;
 using Throttle.Core.Rules;
 
@@ -80,63 +81,33 @@ internal static class RequestAliases
         ThrottleMiddlewareOptions options)
     {
         var plain = form is null || options.ExactSpellings ? request.Path : form.PlainPathOf(request);
-        var hasBases = !options.ExactSpellings && (request.PathBase.HasValue || options.PathBases.Length > 0);
-        if (plain.Value == path && !hasBases)
+        var hasBases = !options.ExactSpellings && (request.PathBase.HasValue || options.PathBases != PathBases.None);
+        if (!hasBases)
         {
+            if (plain.Value != path)
+            {
+                AddPath(aliases ??= [], request.PathBase.Add(plain));
+            }
+
             return OtherSpellings.None;
         }
 
-        aliases ??= [];
-        var bases = options.PathBases;
-        var hasFixedBase = hasBases && bases.Length > 0 && (!request.PathBase.HasValue || bases.Contains(request.PathBase));
-        if (hasFixedBase)
-        {
-            AddWithFirstBase(aliases, request, plain, bases);
-        }
-
+        var paths = options.PathBases.PathsOf(request.HttpContext, plain);
+        AddPaths(aliases ??= [], paths);
         AddPath(aliases, request.PathBase.Add(plain));
-        if (hasBases)
+        if (plain.Value != request.Path.Value)
         {
-            AddBases(aliases, request, plain, bases);
+            AddPaths(aliases, options.PathBases.PathsOf(request.HttpContext, request.Path));
         }
 
-        if (hasBases && plain.Value != request.Path.Value)
-        {
-            AddBases(aliases, request, request.Path, bases);
-        }
-
-        return hasFixedBase ? OtherSpellings.FixedBase : OtherSpellings.None;
+        return paths.HasOwnBase ? OtherSpellings.FixedBase : OtherSpellings.None;
     }
 
-    /// <summary>Adds the path with the first base, and then without any. Requests with and without a base get the same two.</summary>
-    private static void AddWithFirstBase(
-        List<(string Name, string Value)> aliases, HttpRequest request, PathString path, PathString[] bases)
+    private static void AddPaths(List<(string Name, string Value)> aliases, BasedPaths paths)
     {
-        var bare = path;
-        foreach (var pathBase in request.PathBase.HasValue ? [] : bases)
+        foreach (var path in paths.List())
         {
-            // The path still has its base if UsePathBase comes later.
-            if (path.StartsWithSegments(pathBase, StringComparison.OrdinalIgnoreCase, out var rest))
-            {
-                bare = rest;
-                break;
-            }
-        }
-
-        AddPath(aliases, bases[0].Add(bare));
-        AddPath(aliases, bare);
-    }
-
-    private static void AddBases(List<(string Name, string Value)> aliases, HttpRequest request, PathString path, PathString[] bases)
-    {
-        AddPath(aliases, path);
-        foreach (var pathBase in bases)
-        {
-            // The path still has its base if UsePathBase comes later.
-            var isTaken = request.PathBase.Value?.EndsWith(pathBase.Value!, StringComparison.OrdinalIgnoreCase) == true;
-            var hasBase = path.StartsWithSegments(pathBase, StringComparison.OrdinalIgnoreCase, out var rest);
-            var other = hasBase && !isTaken ? rest : pathBase.Add(path);
-            AddPath(aliases, other);
+            AddPath(aliases, path);
         }
     }
 

@@ -43,7 +43,7 @@ public static class ThrottleApplication
         services.TryAddEnumerable(ServiceDescriptor.Singleton<MatcherPolicy, ThrottleEndpointPolicy>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IStartupFilter, EndpointRules>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IStartupFilter, EarlyDenials>());
-        services.TryAddEnumerable(ServiceDescriptor.Singleton<IStartupFilter, PathBases>());
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IStartupFilter, PathBaseSearch>());
         services.TryAddSingleton<RulesInForce>();
         services.TryAddSingleton<CoverageCheck>();
         services.TryAddSingleton<ServerComparison>();

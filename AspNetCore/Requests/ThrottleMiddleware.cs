@@ -19,7 +19,7 @@ internal sealed partial class ThrottleMiddleware(RequestDelegate next, ThrottleG
     public async Task InvokeAsync(HttpContext context)
     {
         var (wasAuthenticated, wasRouted) = (IsAuthenticated(context), context.GetEndpoint() is not null);
-        var hasBase = _options.PathBases.Length > 0 && HasUntakenBase(context.Request);
+        var hasBase = _options.PathBases.HasUntaken(context.Request);
         await gate.PassAsync(context, next).ConfigureAwait(false);
         if (!wasAuthenticated && IsAuthenticated(context))
         {
@@ -33,9 +33,6 @@ internal sealed partial class ThrottleMiddleware(RequestDelegate next, ThrottleG
             WarnOfEndpoint(context, hasBase);
         }
     }
-
-    private bool HasUntakenBase(HttpRequest request) => !request.PathBase.HasValue
-        && Array.Exists(_options.PathBases, pathBase => request.Path.StartsWithSegments(pathBase, StringComparison.OrdinalIgnoreCase));
 
     private void WarnOfEndpoint(HttpContext context, bool hasBase)
     {

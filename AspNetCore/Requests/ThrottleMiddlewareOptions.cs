@@ -3,6 +3,7 @@ using System.Security.Claims;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features.Authentication;
 using Throttle.AspNetCore.Answers;
+using Throttle.AspNetCore.Pipelines;
 using Throttle.Core;
 using Throttle.Core.Rules;
 
@@ -104,7 +105,7 @@ public sealed class ThrottleMiddlewareOptions
     public bool ChecksRulesAtStart { get; set; } = true;
 
     /// <summary>The prefixes of the application's <c>UsePathBase</c>.</summary>
-    internal PathString[] PathBases { get; set; } = [];
+    internal PathBases PathBases { get; set; } = PathBases.None;
 
     /// <summary>Returns the rules in force, if this process knows them.</summary>
     internal Func<RuleSet?>? FindRules { get; set; }

@@ -5,30 +5,39 @@ using Microsoft.AspNetCore.Builder.Extensions;
 using Microsoft.AspNetCore.Http;
 using static System.Diagnostics.CodeAnalysis.DynamicallyAccessedMemberTypes;
 
-namespace Throttle.AspNetCore.Requests;
+namespace Throttle.AspNetCore.Pipelines;
 
-/// <summary>Finds the prefixes of <c>UsePathBase</c> among the steps that a pipeline's builder has collected.</summary>
+/// <summary>Finds the path bases, branches and handlers that a pipeline's builder has collected.</summary>
 /// <remarks>It reads only types of the framework, whose fields a Native AOT program keeps because of the attributes below.</remarks>
-internal static class BuilderPathBases
+internal static class BuilderParts
 {
     private const string OfMiddleware = "Microsoft.AspNetCore.Builder.UseMiddlewareExtensions.ReflectionMiddlewareBinder";
     private const string OfWebApplication = "Microsoft.AspNetCore.Builder.WebApplicationBuilder.WireSourcePipeline";
 
-    /// <summary>The types that hold a builder or a prefix, themselves or in a nested type.</summary>
+    /// <summary>The types that hold a builder or a part, themselves or in a nested type.</summary>
     private static readonly Type[] Owners =
     [
         typeof(ApplicationBuilder),
         typeof(WebApplication),
         typeof(WebApplicationBuilder),
+        typeof(MapExtensions),
+        typeof(MapWhenExtensions),
+        typeof(RunExtensions),
         typeof(UseMiddlewareExtensions),
         typeof(UsePathBaseExtensions),
         typeof(UseWhenExtensions),
     ];
 
-    public static IEnumerable<PathString> Find(IApplicationBuilder builder) => Find(builder, new(ReferenceEqualityComparer.Instance));
+    /// <summary>Returns each part in the order of the calls: a prefix, the options of a branch, or a handler.</summary>
+    public static IEnumerable<object> Of(IApplicationBuilder builder) => Find(builder, new(ReferenceEqualityComparer.Instance));
 
-    private static IEnumerable<PathString> Find(object? part, HashSet<object> seen)
+    private static IEnumerable<object> Find(object? part, HashSet<object> seen)
     {
+        if (part is MapOptions or MapWhenOptions or RequestDelegate)
+        {
+            return [part];
+        }
+
         if (part is IEnumerable<Func<RequestDelegate, RequestDelegate>> steps)
         {
             return steps.SelectMany(step => Find(step.Target, seen));
@@ -42,14 +51,14 @@ internal static class BuilderPathBases
         var values = ValuesOf(part);
         if (OwnerOf(part) == typeof(UsePathBaseExtensions))
         {
-            return values.OfType<PathString>();
+            return values.OfType<object>().Where(value => value is PathString);
         }
 
         // Outside a WebApplication, and in its branches, UsePathBase passes the prefix as an argument to UseMiddleware.
         if (values.OfType<Type>().Contains(typeof(UsePathBaseMiddleware)))
         {
             var arguments = values.OfType<object[]>().SelectMany(list => list);
-            return arguments.OfType<PathString>();
+            return arguments.Where(value => value is PathString);
         }
 
         return values.SelectMany(value => Find(value, seen));
@@ -61,6 +70,9 @@ internal static class BuilderPathBases
     [DynamicDependency(NonPublicFields, typeof(WebApplication))]
     [DynamicDependency(NonPublicFields, OfWebApplication, "Microsoft.AspNetCore")]
     [DynamicDependency(NonPublicFields, OfMiddleware, "Microsoft.AspNetCore.Http.Abstractions")]
+    [DynamicDependency(NonPublicNestedTypes, typeof(MapExtensions))]
+    [DynamicDependency(NonPublicNestedTypes, typeof(MapWhenExtensions))]
+    [DynamicDependency(NonPublicNestedTypes, typeof(RunExtensions))]
     [DynamicDependency(NonPublicNestedTypes, typeof(UsePathBaseExtensions))]
     [DynamicDependency(NonPublicNestedTypes, typeof(UseWhenExtensions))]
     [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "The attributes keep the fields that are needed.")]

@@ -1,0 +1,12 @@
+using Microsoft.AspNetCore.Http;
+
+namespace Throttle.AspNetCore.Pipelines;
+
+/// <summary>A call of <c>UsePathBase</c>, <c>Map</c> or <c>MapWhen</c> in a pipeline.</summary>
+/// <param name="Prefix">The prefix that it takes from the path; empty for <c>MapWhen</c>.</param>
+/// <param name="Branch">The steps of its branch; null for <c>UsePathBase</c>.</param>
+/// <param name="Condition">Whether a request enters the branch; null if the prefix decides.</param>
+internal sealed record PathStep(PathString Prefix, List<PathStep>? Branch = null, Func<HttpContext, bool>? Condition = null)
+{
+    public bool IsBase => Branch is null;
+}

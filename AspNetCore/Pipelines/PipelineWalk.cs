@@ -1,0 +1,101 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Builder.Extensions;
+using Microsoft.AspNetCore.Http;
+using static System.Diagnostics.CodeAnalysis.DynamicallyAccessedMemberTypes;
+
+namespace Throttle.AspNetCore.Pipelines;
+
+/// <summary>Lists the steps of a pipeline that change the path or choose a branch. ASP.NET Core keeps no list of them.</summary>
+/// <remarks>
+/// It follows the finished pipeline from one middleware to the next. A Native AOT program hides most of these links, so the walk also
+/// starts from each of the <see cref="BuilderParts"/>.
+/// </remarks>
+/// <param name="before">The parts on the way to this branch.</param>
+internal sealed class PipelineWalk(IEnumerable<object> before)
+{
+    private const BindingFlags OwnFields = BindingFlags.DeclaredOnly | BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
+
+    private readonly HashSet<object> _seen = new(before, ReferenceEqualityComparer.Instance);
+    private readonly List<PathStep> _steps = [];
+
+    /// <summary>Returns the steps in the order in which a request passes them.</summary>
+    public static List<PathStep> StepsOf(IApplicationBuilder builder, RequestDelegate pipeline)
+    {
+        var walk = new PipelineWalk(before: []);
+        foreach (var part in BuilderParts.Of(builder).Append(pipeline))
+        {
+            walk.Follow(part);
+        }
+
+        return walk._steps;
+    }
+
+    [DynamicDependency(NonPublicFields, typeof(UsePathBaseMiddleware))]
+    [DynamicDependency(NonPublicFields, typeof(MapMiddleware))]
+    [DynamicDependency(NonPublicFields, typeof(MapWhenMiddleware))]
+    [DynamicDependency(NonPublicNestedTypes, typeof(UseExtensions))]
+    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "Without the fields, the builder still shows its steps.")]
+    private static FieldInfo[] FieldsOf(Type? type) => type is null
+        ? []
+        : [.. type.GetFields(OwnFields), .. FieldsOf(type.BaseType)];
+
+    private static bool IsStep(FieldInfo field) => field.FieldType == typeof(MapOptions)
+        || field.FieldType == typeof(MapWhenOptions)
+        || (field.FieldType == typeof(PathString) && field.DeclaringType == typeof(UsePathBaseMiddleware));
+
+    /// <summary><c>UseMiddleware</c> keeps some middleware as an object in a closure.</summary>
+    private static bool MayLeadOn(FieldInfo field) => field.FieldType == typeof(RequestDelegate)
+        || IsClosure(field.FieldType)
+        || (field.FieldType == typeof(object) && IsClosure(field.DeclaringType!));
+
+    private static bool IsClosure(Type type) => type.IsDefined(typeof(CompilerGeneratedAttribute), inherit: false);
+
+    private void Follow(object? part)
+    {
+        part = part is Delegate handler ? handler.Target : part;
+        if (part is null || !_seen.Add(part))
+        {
+            return;
+        }
+
+        if (StepOf(part) is { } step)
+        {
+            // Only a branch with steps of its own is worth a call of the application's condition.
+            var matters = step.Prefix.HasValue || step.Branch is { Count: > 0 };
+            if (matters && !_steps.Contains(step))
+            {
+                _steps.Add(step);
+            }
+
+            return;
+        }
+
+        var fields = FieldsOf(part.GetType());
+        foreach (var field in fields.Where(IsStep).Concat(fields.Where(MayLeadOn)))
+        {
+            Follow(field.GetValue(part));
+        }
+    }
+
+    private PathStep? StepOf(object part) => part switch
+    {
+        PathString prefix => new(prefix),
+        MapWhenOptions map => new(PathString.Empty, BranchOf(map.Branch), map.Predicate),
+        MapOptions { PreserveMatchedPathSegment: false } map => new(map.PathMatch, BranchOf(map.Branch)),
+        MapOptions map => new(
+            PathString.Empty,
+            BranchOf(map.Branch),
+            context => context.Request.Path.StartsWithSegments(map.PathMatch, StringComparison.OrdinalIgnoreCase)),
+        _ => null,
+    };
+
+    private List<PathStep> BranchOf(RequestDelegate? start)
+    {
+        var walk = new PipelineWalk(_seen);
+        walk.Follow(start);
+        return walk._steps;
+    }
+}
