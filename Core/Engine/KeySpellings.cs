@@ -81,10 +81,10 @@ internal sealed class KeySpellings(KeyOverrides overrides, MonotonicClock clock)
             return false;
         }
 
-        return IsLasting(call.Rule) || set.ChainOf(call.Index).Any(index => IsLasting(set.Rules[index]));
+        return KeepsState(call.Rule) || set.ChainOf(call.Index).Any(index => KeepsState(set.Rules[index]));
     }
 
-    private static bool IsLasting(Rule rule) => rule.AllLimits.Any(
+    private static bool KeepsState(Rule rule) => rule.AllLimits.Any(
         limit => limit.HasBuckets && (limit.RefillTicks > TimeSpan.TicksPerMinute || rule.IsPersisted()));
 
     /// <summary>The override of a whole key ranks highest, and then the longest pattern.</summary>
@@ -109,6 +109,8 @@ internal sealed class KeySpellings(KeyOverrides overrides, MonotonicClock clock)
         _ => true,
     };
 
+    private static string[] ValuesOf(Rule rule, string key) => rule.Key.Count < 2 ? [key] : [.. BucketKey.Split(key)];
+
     /// <summary>Returns the key for an override of the rule or of a target that names the request's spelling, or null.</summary>
     private string? FindOverriddenKey(in BucketCall normal, string written)
     {
@@ -123,7 +125,7 @@ internal sealed class KeySpellings(KeyOverrides overrides, MonotonicClock clock)
                 continue;
             }
 
-            var key = RespellWithin(own, rule, written, normal.Key, now);
+            var key = RespellWithin(own, rule, written, normal, now);
             if (own.Limit is BlockSpec || NamesSpelling(own, key, normal.Key))
             {
                 return key;
@@ -133,25 +135,33 @@ internal sealed class KeySpellings(KeyOverrides overrides, MonotonicClock clock)
         return null;
     }
 
-    /// <summary>Gives each value of a key its normal spelling if the key keeps its override by that, as under <c>bearer T|*</c>.</summary>
-    private string RespellWithin(KeyOverride own, Rule rule, string written, string normal, long now)
+    /// <summary>
+    /// Brings each value of a key as close to its normal spelling as its override allows. So <c>bearer T|*</c> and <c>bearer *</c> give a
+    /// client one bucket.
+    /// </summary>
+    private string RespellWithin(KeyOverride own, Rule rule, string written, in BucketCall normal, long now)
     {
-        if (rule.Key.Count < 2)
+        var values = ValuesOf(normal.Rule, written);
+        foreach (var (place, normalValue) in ValuesOf(normal.Rule, normal.Key).Index())
         {
-            return written;
+            if (AuthScheme.IsIn(normal.Rule.Key[place].Attribute))
+            {
+                TryValue(place, AuthScheme.WithOneBlank(values[place]));
+            }
+
+            TryValue(place, normalValue);
         }
 
-        string[] values = [.. BucketKey.Split(written)];
-        foreach (var (place, normalValue) in BucketKey.Split(normal).Index())
+        return BucketKey.Of(values);
+
+        void TryValue(int place, string value)
         {
             string[] respelled = [.. values];
-            respelled[place] = normalValue;
+            respelled[place] = value;
             if (overrides.Find(rule, BucketKey.Of(respelled), now)?.Override?.Key == own.Key)
             {
                 values = respelled;
             }
         }
-
-        return BucketKey.Of(values);
     }
 }

@@ -30,6 +30,18 @@ internal static class AuthScheme
         return normal == value ? null : normal;
     }
 
+    /// <summary>Leaves one blank after a leading scheme, which keeps its case.</summary>
+    public static string WithOneBlank(string value)
+    {
+        if (FindAlias(value) is not { } normal)
+        {
+            return value;
+        }
+
+        var blank = normal.IndexOf(' ', StringComparison.Ordinal);
+        return string.Concat(value.AsSpan(0, blank), normal.AsSpan(blank));
+    }
+
     /// <summary>Returns the token after a leading <c>Bearer</c>, or else the whole value.</summary>
     public static ReadOnlySpan<char> WithoutBearer(string value) => StartsWith(value, Bearer) ? After(value, Bearer) : value;
 

@@ -161,6 +161,24 @@ public abstract partial class EngineContract
     }
 
     [Theory]
+    [InlineData("bearer *", "bearer T")]
+    [InlineData("bearer*", "bearer T")]
+    [InlineData("b*", "bearer T")]
+    [InlineData("bearer *", "bearer T|/a")]
+    public async Task Blanks_UnderAnOverrideOfTheScheme_KeepItInOneBucket(string pattern, string key)
+    {
+        string[] parts = key == "bearer T" ? ["authorization"] : ["authorization", "path"];
+        await using var engine = await StartAsync(LimitBy.TokenBucket("api", 1, "1/h", parts));
+        await OverrideAsync(engine, pattern, Hourly(7));
+
+        foreach (var (i, value) in new[] { "bearer T", "bearer  T", "bearer   T", "bearer \tT" }.Index())
+        {
+            var decision = await engine.Throttle.AcquireAsync([("authorization", value), ("path", "/a")]);
+            Assert.Equal((key, 6 - i), (decision.Key, decision.Remaining));
+        }
+    }
+
+    [Theory]
     [InlineData("bearer T", 18)]
     [InlineData("bearer U", 19)]
     public async Task Spelling_OfACallerWithAPlan_KeepsThePlan(string value, long remaining)
@@ -176,7 +194,8 @@ public abstract partial class EngineContract
 
     [Theory]
     [InlineData("authorization", "bearer *", "bearer T", true)]
-    [InlineData("authorization", "bearer *", "bearer   T", false)]
+    [InlineData("authorization", "bearer *", "bearer   T", true)]
+    [InlineData("authorization", "bearer *", "BEARER T", false)]
     [InlineData("authorization", "Bearer T", "bearer T", true)]
     [InlineData("path", "*/", "/a/", true)]
     [InlineData("path", "*.css", "/a.css", true)]
