@@ -3,6 +3,7 @@ using Throttle.Core;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
 using Throttle.Core.Rules.Matching;
+using Throttle.Core.Rules.Patterns;
 
 namespace Throttle.AspNetCore.Requests;
 
@@ -90,9 +91,13 @@ internal sealed class MissingAttributes
 
         Condition Narrow(Condition condition)
         {
-            var isOfPath = condition.Kind == ConditionKind.Matches && Spelling.IsPath(condition.Attribute);
-            var lacking = condition.Patterns.Where(pattern => !pattern.Contains($"{{{parameter}}}", StringComparison.Ordinal)).ToList();
-            return isOfPath && lacking.Count > 0 ? condition with { Patterns = [.. lacking] } : condition;
+            if (condition.Kind != ConditionKind.Matches || !Spelling.IsPath(condition.Attribute))
+            {
+                return condition;
+            }
+
+            var lacking = condition.Patterns.Where(pattern => !new PathTemplate(pattern).Parameters.Contains(parameter)).ToList();
+            return lacking.Count > 0 ? condition with { Patterns = [.. lacking] } : condition;
         }
     }
 
