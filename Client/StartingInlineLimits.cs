@@ -1,5 +1,6 @@
 using Throttle.Client.Buckets;
 using Throttle.Core.Buckets;
+using Throttle.Core.Engine;
 using Throttle.Core.Inline;
 using Throttle.Core.Limiters;
 
@@ -9,6 +10,8 @@ namespace Throttle.Client;
 internal sealed class StartingInlineLimits(ClusterInlineLimits limits, ClusterThrottle throttle) : IInlineLimits
 {
     private static readonly Answer<LimiterDecision> NotConnected = Answer<LimiterDecision>.Failed(StartingThrottle.NotConnected);
+
+    bool IInlineLimits.HaveOlderOwner => ((IBuckets)throttle.Buckets).HaveOlderOwner;
 
     public bool TryAsk(in InlineCall call, out LimiterDecision decision) => limits.TryAsk(call, out decision);
 

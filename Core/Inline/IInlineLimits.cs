@@ -14,6 +14,9 @@ namespace Throttle.Core.Inline;
 /// <exception cref="ArgumentException">A part of the call is out of range; no permits were taken.</exception>
 public interface IInlineLimits
 {
+    /// <inheritdoc cref="Engine.IBuckets.HaveOlderOwner"/>
+    internal bool HaveOlderOwner => false;
+
     /// <summary>Calls one bucket, if it can answer at once. This is the fast path for buckets in this process.</summary>
     /// <param name="call">The bucket, and what to do with it.</param>
     /// <param name="decision">The limiter's answer, when true is returned.</param>

@@ -17,6 +17,8 @@ internal sealed class EnvoyService(
     // Proxies use this domain on purpose to reach the rules.
     private const string DomainOfRules = "throttle";
 
+    private readonly EnvoyWrittenKeys _writtenKeys = new(limits);
+
     /// <summary>Returns whether the configuration has a domain, and counts the request if not.</summary>
     public bool Claim(string domain)
     {
@@ -49,28 +51,16 @@ internal sealed class EnvoyService(
         return (readings.Fold(verdict), plan);
     }
 
-    /// <summary>Keeps a respelled descriptor on the bucket of its own spelling while that has hits, as rules do with their keys.</summary>
     private async ValueTask KeepWrittenKeysAsync(
         EnvoyConfig config, EnvoyRequest request, EnvoyPlan plan, CancellationToken cancellationToken)
     {
         for (var i = 0; i < plan.Matches.Length; i++)
         {
-            var descriptor = request.Descriptors[i];
-            if (descriptor.Respelled is null || plan.Matches[i] is not { Limit.Spec.RefillTicks: > TimeSpan.TicksPerMinute } normal)
+            var shared = plan.Matches[i];
+            if (shared is not null && EnvoyWrittenKeys.FindWritten(config, request.Domain, request.Descriptors[i], shared) is { } written)
             {
-                continue;
-            }
-
-            var written = config.Match(request.Domain, descriptor with { Respelled = null });
-            if (written is null || written.FileRule != normal.FileRule || written.BucketKey == normal.BucketKey)
-            {
-                continue;
-            }
-
-            var levels = await AskAsync([new(Space, written.BucketKey, normal.Limit.Spec!, 0)], cancellationToken).ConfigureAwait(false);
-            if (levels[0].Remaining < levels[0].Limit)
-            {
-                plan.Matches[i] = written;
+                var chosen = await _writtenKeys.ChooseAsync(written, shared, cancellationToken).ConfigureAwait(false);
+                plan.Matches[i] = Answered(chosen);
             }
         }
     }
@@ -138,11 +128,11 @@ internal sealed class EnvoyService(
         return Array.ConvertAll(await limits.AskEachAsync(calls, cancellationToken).ConfigureAwait(false), Answered);
     }
 
-    private LimiterDecision Answered(Answer<LimiterDecision> answer)
+    private TResult Answered<TResult>(Answer<TResult> answer)
     {
         if (answer.Error is null)
         {
-            return answer.Value;
+            return answer.Value!;
         }
 
         // The status is 503, because this is not the caller's mistake. Envoy's own service answers 400.

@@ -3,6 +3,7 @@ using Throttle.Client;
 using Throttle.Core;
 using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Engine;
+using Throttle.Core.Inline;
 using Throttle.Core.Rules;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Membership;
@@ -73,6 +74,7 @@ public sealed class ClusterFormatTests
         var throttle = cluster.Client.ServiceProvider.GetRequiredService<IThrottle>();
 
         Assert.Equal(key, (await throttle.AcquireAsync([("authorization", "bearer T")])).Key);
+        Assert.Equal(key == "bearer T", cluster.Client.ServiceProvider.GetRequiredService<IInlineLimits>().HaveOlderOwner);
     }
 
     [Fact]
