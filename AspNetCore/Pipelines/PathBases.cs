@@ -25,8 +25,7 @@ internal sealed class PathBases
     public static PathBases Of(List<PathStep> steps) => BasesOf(steps).Any() ? new(steps) : None;
 
     /// <summary>Whether a request has a base that its <c>UsePathBase</c> has not taken yet.</summary>
-    public bool HasUntaken(HttpRequest request) =>
-        !request.PathBase.HasValue && Array.Exists(All, pathBase => request.Path.StartsWithSegments(pathBase, AnyCase));
+    public bool HasUntaken(HttpRequest request) => All.Length > 0 && !request.PathBase.HasValue && StartsWithAny(request.Path, All);
 
     /// <summary>Returns the paths by which a request reaches its handler. The request may be before or behind any of the steps.</summary>
     /// <param name="context">The request.</param>
@@ -51,6 +50,9 @@ internal sealed class PathBases
 
     private static IEnumerable<PathString> BasesOf(List<PathStep> steps) =>
         steps.SelectMany(step => step.Branch is null ? [step.Prefix] : BasesOf(step.Branch).Select(step.Prefix.Add));
+
+    private static bool StartsWithAny(PathString path, PathString[] prefixes) =>
+        Array.Exists(prefixes, prefix => path.StartsWithSegments(prefix, AnyCase));
 
     /// <summary>Does to a path what the steps would do. Returns the branch that the request enters, or null.</summary>
     private static List<PathStep>? Pass(List<PathStep> steps, BasedPaths paths, HttpContext context)
@@ -102,7 +104,7 @@ internal sealed class PathBases
         var text = pathBase.Value ?? "";
         for (var start = 0; start < text.Length; start++)
         {
-            if (text[start] == '/' && StartsWithPrefix(new(text[start..])))
+            if (text[start] == '/' && StartsWithAny(new(text[start..]), _prefixes))
             {
                 return start;
             }
@@ -110,6 +112,4 @@ internal sealed class PathBases
 
         return text.Length;
     }
-
-    private bool StartsWithPrefix(PathString path) => Array.Exists(_prefixes, prefix => path.StartsWithSegments(prefix, AnyCase));
 }
