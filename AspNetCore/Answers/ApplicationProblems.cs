@@ -117,7 +117,7 @@ internal static class ApplicationProblems
     }
 
     /// <summary>The application's serializer does not know our type, and may rename its members. Extensions keep their names.</summary>
-    private static ProblemDetails DetailsOf(ApiProblem problem)
+    public static ProblemDetails DetailsOf(ApiProblem problem)
     {
         var details = new ProblemDetails { Type = problem.Type, Title = problem.Title, Status = problem.Status, Detail = problem.Detail };
         foreach (var member in JsonSerializer.SerializeToElement(problem, ProblemJsonContext.Default.ApiProblem).EnumerateObject())

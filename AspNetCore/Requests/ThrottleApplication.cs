@@ -1,9 +1,11 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
+using Throttle.AspNetCore.Answers;
 using Throttle.Core;
 using Throttle.Hosting.Checks;
 using Throttle.Hosting.Engines;
@@ -44,6 +46,7 @@ public static class ThrottleApplication
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IStartupFilter, EndpointRules>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IStartupFilter, EarlyDenials>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IStartupFilter, PathBaseSearch>());
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IPostConfigureOptions<ProblemDetailsOptions>, StatusPageFields>());
         services.TryAddSingleton<RulesInForce>();
         services.TryAddSingleton<CoverageCheck>();
         services.TryAddSingleton<ServerComparison>();

@@ -15,11 +15,16 @@ public sealed class RefusalFormTests
     [InlineData("/api/values", "*/*", true)]
     [InlineData("/Home/Privacy", "*/*", true)]
     [InlineData("/minimal", "image/png", false)]
+    [InlineData("/minimal", "text/html,*/*;q=0.8", true)]
     public async Task Refusal_WithAProblemDetailsService_HasItsFieldsAndOurs(string path, string accept, bool isCustomized)
     {
         await using var app = await StartAsync(
             Twice("path", "/**"),
-            app => app.MapGet("/minimal", () => "in"),
+            app =>
+            {
+                app.UseStatusCodePages();
+                app.MapGet("/minimal", () => "in");
+            },
             addServices: services => services
                 .ConfigureHttpJsonOptions(json => json.SerializerOptions.PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower)
                 .AddProblemDetails(
