@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text.RegularExpressions;
 using Microsoft.AspNetCore.Http;
@@ -15,6 +16,11 @@ internal sealed partial class EndpointForm
 
     private readonly RoutePattern _pattern;
     private readonly (string Name, Func<string, string> Normalize)[] _typed;
+    private readonly (string Name, Func<string, string> Normalize)[]? _withLongVersion;
+
+    // The default of each segment; null if it has none, or if the default chooses the action.
+    private readonly string?[] _defaults;
+    private readonly bool _hasDefaults;
 
     private EndpointForm(RouteEndpoint endpoint)
     {
@@ -27,6 +33,10 @@ internal sealed partial class EndpointForm
             where normalize is not null && FixedValueOf(parameter.Name) is null
             select (parameter.Name, normalize);
         _typed = [.. typed];
+        var version = _pattern.Parameters.FirstOrDefault(ApiVersions.IsIn);
+        _withLongVersion = version is null ? null : [(version.Name, ApiVersions.LongFormOf), .. _typed];
+        _defaults = [.. _pattern.PathSegments.Select(DefaultOf)];
+        _hasDefaults = Array.Exists(_defaults, value => value is not null);
         UnusedParameter = UnusedParameterOf(endpoint);
         HasOwnHead = HasOwnHeadHandler(endpoint.Metadata);
         MayForward = _pattern.Parameters.Any(parameter => parameter.IsCatchAll)
@@ -45,7 +55,7 @@ internal sealed partial class EndpointForm
     public string? UnusedParameter { get; }
 
     /// <summary>Whether <see cref="PlainPathOf"/> can differ from the path of a request.</summary>
-    public bool HasOtherPaths => _typed.Length > 0 || UnusedParameter is not null;
+    public bool HasOtherPaths => _typed.Length > 0 || _hasDefaults || UnusedParameter is not null;
 
     /// <summary>Whether HEAD runs another handler than GET.</summary>
     public bool HasOwnHead { get; }
@@ -63,22 +73,18 @@ internal sealed partial class EndpointForm
     public string? FixedValueOf(string parameter) =>
         _pattern.RequiredValues.GetValueOrDefault(parameter) is string { Length: > 0 } value ? value : null;
 
-    /// <summary>Returns the request's path with one spelling of each typed value, and without an unused one.</summary>
-    public PathString PlainPathOf(HttpRequest request)
+    /// <summary>Returns the request's path with one spelling of each typed value, with defaults, and without an unused value.</summary>
+    public PathString PlainPathOf(HttpRequest request) => WithDefaults(IsPlain(request) ? request.Path : Respell(request, _typed));
+
+    /// <summary>Returns the same with a version such as <c>1.0</c>, which a rule may also name; null if the route has no version.</summary>
+    public PathString? FindLongPath(HttpRequest request)
     {
-        if (IsPlain(request))
+        if (_withLongVersion is null || !request.Path.HasValue)
         {
-            return request.Path;
+            return null;
         }
 
-        var segments = request.Path.Value!.Split('/').ToList();
-        for (var i = 0; i < _pattern.PathSegments.Count && i + 1 < segments.Count; i++)
-        {
-            segments[i + 1] = PlainSegmentOf(_pattern.PathSegments[i], request.RouteValues) ?? segments[i + 1];
-        }
-
-        var count = UnusedParameter is null ? segments.Count : _pattern.PathSegments.Count;
-        return new(string.Join('/', segments.Take(count)));
+        return WithDefaults(Respell(request, _withLongVersion));
     }
 
     private static string? UnusedParameterOf(RouteEndpoint endpoint)
@@ -105,6 +111,42 @@ internal sealed partial class EndpointForm
     [GeneratedRegex(@"\{(?<name>\w+)([=:?][^{}]*)?\}", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex Parameter();
 
+    private string? DefaultOf(RoutePatternPathSegment segment)
+    {
+        if (segment.Parts is not [RoutePatternParameterPart { IsCatchAll: false } parameter] || FixedValueOf(parameter.Name) is not null)
+        {
+            return null;
+        }
+
+        var text = Convert.ToString(parameter.Default, CultureInfo.InvariantCulture);
+        return string.IsNullOrEmpty(text) ? null : text;
+    }
+
+    private PathString WithDefaults(PathString path)
+    {
+        if (!_hasDefaults)
+        {
+            return path;
+        }
+
+        var written = (path.Value ?? "").TrimEnd('/');
+        var missing = _defaults.Skip(written.AsSpan().Count('/')).TakeWhile(value => value is not null);
+        var end = string.Concat(missing.Select(value => $"/{value}"));
+        return end.Length == 0 ? path : new(written + end);
+    }
+
+    private PathString Respell(HttpRequest request, (string Name, Func<string, string> Normalize)[] forms)
+    {
+        var segments = request.Path.Value!.Split('/').ToList();
+        for (var i = 0; i < _pattern.PathSegments.Count && i + 1 < segments.Count; i++)
+        {
+            segments[i + 1] = PlainSegmentOf(_pattern.PathSegments[i], request.RouteValues, forms) ?? segments[i + 1];
+        }
+
+        var count = UnusedParameter is null ? segments.Count : _pattern.PathSegments.Count;
+        return new(string.Join('/', segments.Take(count)));
+    }
+
     private bool IsPlain(HttpRequest request)
     {
         foreach (var (name, normalize) in _typed)
@@ -119,7 +161,8 @@ internal sealed partial class EndpointForm
     }
 
     /// <returns>Null if the segment has no typed value.</returns>
-    private string? PlainSegmentOf(RoutePatternPathSegment segment, RouteValueDictionary values)
+    private static string? PlainSegmentOf(
+        RoutePatternPathSegment segment, RouteValueDictionary values, (string Name, Func<string, string> Normalize)[] forms)
     {
         var hasTypedValue = false;
         var texts = new List<string?>();
@@ -127,7 +170,7 @@ internal sealed partial class EndpointForm
         {
             var name = (part as RoutePatternParameterPart)?.Name;
             var text = name is null ? (part as RoutePatternLiteralPart)?.Content : values[name] as string;
-            var normalize = Array.Find(_typed, typed => typed.Name == name).Normalize;
+            var normalize = Array.Find(forms, form => form.Name == name).Normalize;
             hasTypedValue |= normalize is not null && text is not null;
 
             // A separator stands before an optional value.

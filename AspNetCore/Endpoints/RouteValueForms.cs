@@ -16,6 +16,11 @@ internal static class RouteValueForms
     /// <param name="bound">The type to which the handler binds it; null if that is unknown.</param>
     public static Func<string, string>? Of(RoutePatternParameterPart parameter, Type? bound)
     {
+        if (ApiVersions.IsIn(parameter))
+        {
+            return ApiVersions.ShortFormOf;
+        }
+
         var types = parameter.ParameterPolicies.Select(policy => TypeOf(policy.Content)).Append(bound).OfType<Type>();
         return types.Select(type => Of(Nullable.GetUnderlyingType(type) ?? type)).FirstOrDefault(form => form is not null);
     }

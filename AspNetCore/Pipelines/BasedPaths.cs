@@ -35,6 +35,16 @@ internal sealed class BasedPaths(PathString whole, PathString path)
         }
     }
 
+    /// <summary>Takes the <see cref="ClaimedBase"/>. A client may choose it, so the paths without it come first.</summary>
+    public void TakeClaimedBase(int length)
+    {
+        if (length > 0)
+        {
+            Append(["", Rest.Value![..length]]);
+            Rest = new(Rest.Value[length..]);
+        }
+    }
+
     /// <summary>Passes a <c>UsePathBase</c>, whether the path has its prefix or not.</summary>
     public void TakeBase(PathString prefix)
     {

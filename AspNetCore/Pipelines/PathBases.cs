@@ -30,11 +30,13 @@ internal sealed class PathBases
     /// <summary>Returns the paths by which a request reaches its handler. The request may be before or behind any of the steps.</summary>
     /// <param name="context">The request.</param>
     /// <param name="path">Its path without <see cref="HttpRequest.PathBase"/>.</param>
-    public BasedPaths PathsOf(HttpContext context, PathString path)
+    /// <param name="claimedLength">The length of its <see cref="ClaimedBase"/>.</param>
+    public BasedPaths PathsOf(HttpContext context, PathString path, int claimedLength)
     {
         var pathBase = context.Request.PathBase;
         var paths = new BasedPaths(pathBase.Add(path), path);
-        paths.TakeForeignBase(FindFirstPrefix(pathBase));
+        paths.TakeClaimedBase(claimedLength);
+        paths.TakeForeignBase(FindFirstPrefix(pathBase.Value?[claimedLength..] ?? ""));
         var steps = _steps;
         while (steps is not null)
         {
@@ -98,10 +100,9 @@ internal sealed class PathBases
         }
     }
 
-    /// <summary>Returns where the first known prefix starts. The text before it is from the server or a proxy.</summary>
-    private int FindFirstPrefix(PathString pathBase)
+    /// <summary>Returns where the first known prefix starts. The text before it is from the server or from other middleware.</summary>
+    private int FindFirstPrefix(string text)
     {
-        var text = pathBase.Value ?? "";
         for (var start = 0; start < text.Length; start++)
         {
             if (text[start] == '/' && StartsWithAny(new(text[start..]), _prefixes))

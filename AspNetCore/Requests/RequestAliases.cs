@@ -7,10 +7,13 @@ using Throttle.Core.Rules;
 
 namespace Throttle.AspNetCore.Requests;
 
-/// <summary>Finds the other paths, methods, routes and credentials by which a request would reach its handler.</summary>
+/// <summary>Finds the other paths, methods, routes and headers by which a request would reach its handler.</summary>
 internal static class RequestAliases
 {
     private const string Credentials = "authorization";
+
+    // A server takes 256 aliases.
+    private const int MostAliases = 200;
 
     /// <summary>Returns the attributes with their <see cref="Attributes.Aliases"/>.</summary>
     /// <param name="attributes">The attributes of the request.</param>
@@ -22,20 +25,38 @@ internal static class RequestAliases
         in Attributes attributes, HttpRequest request, EndpointForm? form, ThrottleMiddlewareOptions options, int ownCount)
     {
         List<(string Name, string Value)>? aliases = null;
-        var spellings = OtherSpellings.None;
-        if (!IsOwn(attributes, AttributeNames.Path, ownCount))
+        var path = IsOwn(attributes, AttributeNames.Path, ownCount) ? null : attributes.Find(AttributeNames.Path);
+        if (options.ExactSpellings)
         {
-            var path = attributes.Find(AttributeNames.Path)!;
-            spellings = AddPaths(ref aliases, request, path, form, options);
-            var mayHaveParameters = !options.ExactSpellings && path.Contains(';', StringComparison.Ordinal) && form?.MayForward != false;
-            spellings |= mayHaveParameters ? OtherSpellings.Parameters : OtherSpellings.None;
+            // The parameters of a pattern keep the client's case.
+            if (path is not null && request.Path.Value != path)
+            {
+                AddPath(aliases = [], request.PathBase.Add(request.Path));
+            }
+
+            return With(attributes, OtherSpellings.None, aliases);
         }
 
-        if (!options.ExactSpellings)
+        var claimedLength = path is null ? 0 : ClaimedBase.LengthOf(request);
+        var spellings = path is null ? OtherSpellings.None : AddPaths(ref aliases, request, path, form, options.PathBases, claimedLength);
+        for (var i = 0; i < options.Headers.Count; i++)
         {
-            AddOthers(ref aliases, attributes, form);
+            spellings |= HeaderLines.AddFirst(ref aliases, attributes, request.Headers, options.Headers[i]);
         }
 
+        AddOthers(ref aliases, attributes, form);
+        if (claimedLength > 0)
+        {
+            var sent = request.PathBase.Add(request.Path).Value![claimedLength..];
+            (aliases ??= []).Add((AttributeNames.Path, NormalForm.PathOf(new(sent))));
+            spellings |= OtherSpellings.ClaimedBase;
+        }
+
+        return With(attributes, spellings, aliases);
+    }
+
+    private static Attributes With(in Attributes attributes, OtherSpellings spellings, List<(string Name, string Value)>? aliases)
+    {
         var isPlain = aliases is null && spellings == OtherSpellings.None;
         return isPlain ? attributes : attributes.WithSpellings(spellings, CollectionsMarshal.AsSpan(aliases));
     }
@@ -72,49 +93,63 @@ internal static class RequestAliases
     }
 
     /// <summary>The first alias is the path for keys. It has the client's case, which the parameters of a pattern keep.</summary>
-    /// <returns><see cref="OtherSpellings.FixedBase"/> if that path has the prefix of <c>UsePathBase</c>.</returns>
+    /// <returns>The spellings that these paths have.</returns>
     private static OtherSpellings AddPaths(
         ref List<(string Name, string Value)>? aliases,
         HttpRequest request,
         string path,
         EndpointForm? form,
-        ThrottleMiddlewareOptions options)
+        PathBases bases,
+        int claimedLength)
     {
-        var plain = form is null || options.ExactSpellings ? request.Path : form.PlainPathOf(request);
-        var hasBases = !options.ExactSpellings && (request.PathBase.HasValue || options.PathBases != PathBases.None);
-        if (!hasBases)
+        var mayHaveParameters = path.Contains(';', StringComparison.Ordinal) && form?.MayForward != false;
+        var spellings = mayHaveParameters ? OtherSpellings.Parameters : OtherSpellings.None;
+        var plain = form?.PlainPathOf(request) ?? request.Path;
+        var longPath = form?.FindLongPath(request);
+        if (plain.Value == path && longPath is null && !HasBases(request, bases))
         {
-            if (plain.Value != path)
-            {
-                AddPath(aliases ??= [], request.PathBase.Add(plain));
-            }
+            return spellings;
+        }
 
+        aliases ??= [];
+        spellings |= AddWithBases(aliases, request, plain, bases, claimedLength);
+        foreach (var other in (ReadOnlySpan<PathString>)[longPath ?? plain, request.Path])
+        {
+            if (other.Value != plain.Value)
+            {
+                AddWithBases(aliases, request, other, bases, claimedLength);
+            }
+        }
+
+        return spellings;
+    }
+
+    private static bool HasBases(HttpRequest request, PathBases bases) => request.PathBase.HasValue || bases != PathBases.None;
+
+    /// <returns><see cref="OtherSpellings.FixedBase"/> if the first of these paths has the prefix of a <c>UsePathBase</c>.</returns>
+    private static OtherSpellings AddWithBases(
+        List<(string Name, string Value)> aliases, HttpRequest request, PathString path, PathBases bases, int claimedLength)
+    {
+        if (!HasBases(request, bases))
+        {
+            AddPath(aliases, path);
             return OtherSpellings.None;
         }
 
-        var paths = options.PathBases.PathsOf(request.HttpContext, plain);
-        AddPaths(aliases ??= [], paths);
-        AddPath(aliases, request.PathBase.Add(plain));
-        if (plain.Value != request.Path.Value)
+        var paths = bases.PathsOf(request.HttpContext, path, claimedLength);
+        foreach (var based in paths.List())
         {
-            AddPaths(aliases, options.PathBases.PathsOf(request.HttpContext, request.Path));
+            AddPath(aliases, based);
         }
 
+        AddPath(aliases, request.PathBase.Add(path));
         return paths.HasOwnBase ? OtherSpellings.FixedBase : OtherSpellings.None;
-    }
-
-    private static void AddPaths(List<(string Name, string Value)> aliases, BasedPaths paths)
-    {
-        foreach (var path in paths.List())
-        {
-            AddPath(aliases, path);
-        }
     }
 
     private static void AddPath(List<(string Name, string Value)> aliases, PathString path)
     {
         var alias = (AttributeNames.Path, NormalForm.PathOf(path));
-        if (!aliases.Contains(alias))
+        if (aliases.Count < MostAliases && !aliases.Contains(alias))
         {
             aliases.Add(alias);
         }

@@ -21,9 +21,10 @@ internal static class RequestReader
     /// <param name="attributes">The attributes of the request.</param>
     /// <param name="spellings">The differences that the backend may ignore.</param>
     /// <param name="credentials">A further attribute that holds the header <c>Authorization</c>; null for none.</param>
-    public static Attributes ForAnyBackend(in Attributes attributes, OtherSpellings spellings, string? credentials = null)
+    /// <param name="aliases">Aliases that come first; null for none.</param>
+    public static Attributes ForAnyBackend(
+        in Attributes attributes, OtherSpellings spellings, string? credentials = null, List<(string Name, string Value)>? aliases = null)
     {
-        List<(string Name, string Value)>? aliases = null;
         for (var i = 0; i < attributes.Count && spellings.HasFlag(OtherSpellings.Aliases); i++)
         {
             var (name, value) = attributes[i];
@@ -34,7 +35,7 @@ internal static class RequestReader
             else if ((name == credentials || AuthScheme.IsIn(name)) && AuthScheme.FindAlias(value) is { } normal)
             {
                 (aliases ??= []).Add((name, normal));
-                spellings |= name == credentials ? OtherSpellings.RenamedCredentials : OtherSpellings.None;
+                spellings |= name == credentials ? OtherSpellings.AliasesInKeys : OtherSpellings.None;
             }
         }
 

@@ -28,8 +28,11 @@ internal enum OtherSpellings : byte
     /// <summary>The differences between a value and its <see cref="Attributes.Aliases"/>.</summary>
     Aliases = 16,
 
-    /// <summary>The scheme of credentials under another name than <c>authorization</c>. An alias has its normal spelling.</summary>
-    RenamedCredentials = 32,
+    /// <summary>An attribute of any name has an alias that keys take, such as the first line of a header.</summary>
+    AliasesInKeys = 32,
+
+    /// <summary>A prefix of the path that a header has set, perhaps that of the client. The last alias is the path without it.</summary>
+    ClaimedBase = 64,
 
     /// <summary>The differences in a path that some backends ignore, and others do not.</summary>
     OfPaths = PathCase | LastSlash | Parameters,

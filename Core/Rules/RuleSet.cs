@@ -94,6 +94,12 @@ public sealed partial class RuleSet
             MatchReadings(bare, ref matches);
         }
 
+        var hasClaimedBase = attributes.Spellings.HasFlag(OtherSpellings.ClaimedBase);
+        if (hasClaimedBase && CompiledFor(attributes).Exemptions.FindUnclaimed(attributes) is { } unclaimed)
+        {
+            Match(unclaimed, ref matches);
+        }
+
         matches.SortDistinct(start, matches.Count - start);
     }
 
@@ -167,7 +173,7 @@ public sealed partial class RuleSet
     }
 
     private RuleView? ViewFor(int index, in Attributes attributes) =>
-        _views?[index] ?? (attributes.Spellings.HasFlag(OtherSpellings.RenamedCredentials) ? RuleView.OfAliases : null);
+        _views?[index] ?? (attributes.Spellings.HasFlag(OtherSpellings.AliasesInKeys) ? RuleView.OfAliases : null);
 
     private bool HasOneReading(in Attributes attributes) =>
         attributes.Spellings == OtherSpellings.None || Tested.Of(attributes) == OtherSpellings.None;

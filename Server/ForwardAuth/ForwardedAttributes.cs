@@ -50,19 +50,20 @@ internal static class ForwardedAttributes
         }
 
         LoggedHeaders.Add(all, headers, rules);
-        return WithEachPath(all, paths, query);
+        return WithEachPath(all, paths, query, headers);
     }
 
-    private static Attributes[] WithEachPath(List<(string Name, string Value)> all, string[] paths, ForwardAuthQuery query)
+    private static Attributes[] WithEachPath(
+        List<(string Name, string Value)> all, string[] paths, ForwardAuthQuery query, IHeaderDictionary headers)
     {
         try
         {
             if (paths.Length == 0)
             {
-                return [Make(all, query)];
+                return [Make(all, query, headers)];
             }
 
-            return Array.ConvertAll(paths, path => Make([(AttributeNames.Path, path), .. all], query));
+            return Array.ConvertAll(paths, path => Make([(AttributeNames.Path, path), .. all], query, headers));
         }
         catch (BadHttpRequestException e)
         {
@@ -70,8 +71,21 @@ internal static class ForwardedAttributes
         }
     }
 
-    private static Attributes Make(List<(string Name, string Value)> all, ForwardAuthQuery query) =>
-        RequestReader.ForAnyBackend(RequestAttributes.Make(all, query.Ignored), query.Spellings, query.Credentials);
+    private static Attributes Make(List<(string Name, string Value)> all, ForwardAuthQuery query, IHeaderDictionary headers)
+    {
+        var attributes = RequestAttributes.Make(all, query.Ignored);
+        var spellings = query.Spellings;
+        List<(string Name, string Value)>? aliases = null;
+        if (spellings.HasFlag(OtherSpellings.Aliases))
+        {
+            foreach (var (header, name) in query.Headers)
+            {
+                spellings |= HeaderLines.AddFirst(ref aliases, attributes, headers, header, name);
+            }
+        }
+
+        return RequestReader.ForAnyBackend(attributes, spellings, query.Credentials, aliases);
+    }
 
     private static void AddForwarded(List<(string Name, string Value)> all, IHeaderDictionary headers, ForwardAuthQuery query)
     {

@@ -11,6 +11,10 @@ internal static class RemoteSpellings
 {
     // An alias can be longer than its attribute, as a path with its base is.
     private const int MaxAliasLength = 2 * AttributeNames.MaxValueLength;
+    private const int MaxAliases = 256;
+
+    private const OtherSpellings Known =
+        OtherSpellings.OfPaths | OtherSpellings.FixedBase | OtherSpellings.AliasesInKeys | OtherSpellings.ClaimedBase;
 
     /// <summary>
     /// The attributes of callers that ignore a spelling. That is the middleware, which does not know the rules of a server.
@@ -33,9 +37,9 @@ internal static class RemoteSpellings
             throw Invalid($"{path}ignored_spelling", $"{request.IgnoredSpelling}", "0 to 7");
         }
 
-        if (request.OtherSpellings >= (uint)OtherSpellings.Aliases)
+        if ((request.OtherSpellings & ~(uint)Known) != 0)
         {
-            throw Invalid($"{path}other_spellings", $"{request.OtherSpellings}", "0 to 15");
+            throw Invalid($"{path}other_spellings", $"{request.OtherSpellings}", "a sum of 1, 2, 4, 8, 32 and 64");
         }
 
         var read = request.IgnoredSpelling == 0 ? attributes : attributes.Ignoring((IgnoredSpelling)request.IgnoredSpelling);
@@ -44,9 +48,9 @@ internal static class RemoteSpellings
 
     private static (string Name, string Value)[] AliasesOf(Wire.AcquireRequest request, string path)
     {
-        if (request.Aliases.Count > ApiLimits.MaxAttributes)
+        if (request.Aliases.Count > MaxAliases)
         {
-            throw Invalid($"{path}aliases", $"{request.Aliases.Count} aliases", $"0 to {ApiLimits.MaxAttributes}");
+            throw Invalid($"{path}aliases", $"{request.Aliases.Count} aliases", $"0 to {MaxAliases}");
         }
 
         foreach (var alias in request.Aliases)

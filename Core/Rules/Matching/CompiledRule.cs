@@ -46,6 +46,9 @@ internal sealed class CompiledRule
 
     public bool CanMatch => _rule is { Mode: not RuleMode.Off, OnlyByName: false };
 
+    /// <summary>The conditions by which a request escapes this rule, or those that this rule replaces.</summary>
+    public CompiledCondition[] Exemptions => _rule.InsteadOf.Count > 0 ? [.. _exclusions, .. Conditions] : _exclusions;
+
     public bool IsMatch(in Attributes attributes)
     {
         foreach (ref readonly var condition in Conditions.AsSpan())

@@ -18,4 +18,6 @@ internal sealed class CompiledRules
 
     /// <summary>Finds the rules that may match a request.</summary>
     public RuleIndex Index { get; }
+
+    public PathExemptions Exemptions => field ??= new(All);
 }

@@ -120,7 +120,7 @@ internal sealed class RuleView
             return null;
         }
 
-        return AuthScheme.IsIn(name) ? AuthScheme.FindAlias(value) : request.FindAlias(name);
+        return request.FindAlias(name) ?? (AuthScheme.IsIn(name) ? AuthScheme.FindAlias(value) : null);
     }
 
     /// <summary>Returns the alias by which a condition holds; null if it holds without one, or not at all.</summary>

@@ -1,6 +1,8 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc;
+using Microsoft.AspNetCore.Routing.Constraints;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Throttle.Core;
 using Throttle.Core.Rules;
@@ -156,6 +158,52 @@ public sealed class SameHandlerTests
         await using var app = await StartAsync(Twice("path", "/**", "path"), app => app.MapGet(route, handler));
 
         Assert.Equal($"{Shared} 200", await app.AskAsync(second, plain, third, plain, other));
+    }
+
+    [Theory]
+    [InlineData("/api/v1/orders")]
+    [InlineData("/api/v1.0/**")]
+    [InlineData("/**")]
+    public async Task ApiVersion_InAnySpelling_IsOneKey(string pattern)
+    {
+        await using var app = await StartAsync(
+            Twice("path", pattern, "path"),
+            app => app.MapGet("/api/v{version:apiVersion}/orders", () => "in"),
+            addServices: services => services.AddRouting(routing => routing.SetParameterPolicy<RequiredRouteConstraint>("apiVersion")));
+
+        Assert.Equal(Shared, await app.AskAsync("/api/v1/orders", "/api/v1.0/orders", "/api/v01/orders", "/api/v001.00/orders"));
+        Assert.Equal("200 200 200", await app.AskAsync("/api/v1.1/orders", "/api/v1.10/orders", "/api/v1.0-beta/orders"));
+    }
+
+    [Theory]
+    [InlineData("/list/1/10", "path")]
+    [InlineData("/list/{page}/{size}", "page")]
+    [InlineData("/**", "path")]
+    public async Task DefaultValue_WrittenOrLeftOut_IsOneKey(string pattern, string key)
+    {
+        await using var app = await StartAsync(Twice("path", pattern, key), app => app.MapGet("/list/{page:int=1}/{size=10}", () => "in"));
+
+        Assert.Equal($"{Shared} 200", await app.AskAsync("/list", "/list/01/", "/list/1/10", "/list/", "/list/2"));
+        Assert.Empty(app.Log.Lines);
+    }
+
+    [Theory]
+    [InlineData("X-Api-Key", "x-api-key|hash", "K")]
+    [InlineData("X-Api-Key", "x-api-key", "K")]
+    [InlineData("Authorization", "authorization", "bearer K")]
+    [InlineData("Authorization", "authorization|hash", "bearer K")]
+    public async Task Header_WithAFurtherLine_HasTheKeyOfItsFirst(string header, string key, string value)
+    {
+        await using var app = await StartAsync(Twice("path", "/**", key), configure: options => options.Headers.Add(header));
+
+        var statuses = new List<int>();
+        foreach (var lines in (string[][])[[value], [value, "1"], [value, "2", "3"], ["other", value]])
+        {
+            var answer = await RawHttp.SendAsync(app.Address.Port, "GET /", lines.Select(line => $"{header}: {line}").Append("Host: a"));
+            statuses.Add(answer.Status);
+        }
+
+        Assert.Equal([200, 200, 429, 200], statuses);
     }
 
     [Fact]

@@ -121,6 +121,25 @@ public sealed class SpellingTests
         Assert.Equal(warning is null ? [] : [warning], lines.Select(line => line[..Math.Min(line.Length, warning?.Length ?? line.Length)]));
     }
 
+    [Theory]
+    [InlineData("header=X-Api-Key", "/api/orders", "X-Api-Key", 429)]
+    [InlineData("header=Authorization:token", "/me", "Authorization", 429)]
+    [InlineData("header=X-Api-Key&spellings=exact", "/api/orders", "X-Api-Key", 200)]
+    public async Task Header_WithAFurtherLine_HasTheKeyOfItsFirst(string query, string path, string header, int third)
+    {
+        await using var node = await TestNode.StartAsync(Rules);
+
+        var statuses = new List<int>();
+        foreach (var lines in (string[][])[["bearer K"], ["bearer K", "1"], ["bearer K", "2"]])
+        {
+            string[] fields = ["Host: 127.0.0.1", $"X-Forwarded-Uri: {path}", .. lines.Select(line => $"{header}: {line}")];
+            var answer = await RawHttp.SendAsync(node.Address.Port, $"GET /v1/forward-auth?{query}", fields);
+            statuses.Add(answer.Status);
+        }
+
+        Assert.Equal([200, 200, third], statuses);
+    }
+
     [Fact]
     public async Task Queue_WithoutConditions_IsNamedOnce()
     {
