@@ -12,6 +12,8 @@ internal static class OutlineMessages
         Pages = { outline.Pages.Select(MessageOf) },
         PathBases = { outline.PathBases },
         IgnoredSpelling = (uint)outline.Ignored,
+        Attributes = { outline.Attributes },
+        HasAttributeCode = outline.HasAttributeCode,
     };
 
     private static Wire.Handler MessageOf(HandlerPath[] paths) => new() { Paths = { paths.Select(MessageOf) } };
@@ -24,6 +26,7 @@ internal static class OutlineMessages
         Values = (uint)path.Values,
         Methods = { path.Methods },
         ReadsQuery = path.ReadsQuery,
+        Routes = { path.Routes },
     };
 
     private static Wire.Page MessageOf(PageOutline page) => new() { Name = page.Name, Rules = { page.Rules }, Methods = { page.Methods } };

@@ -36,7 +36,8 @@ internal static class EndpointPaths
         var example = Write(_ => "~");
         var methods = endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()?.HttpMethods ?? [];
         var readsQuery = endpoint.Metadata.GetMetadata<ControllerActionDescriptor>() is { AttributeRouteInfo: null };
-        return new(endpoint.DisplayName ?? "", pattern, example, free, methods, readsQuery);
+        string[] routes = form.Route is null ? [] : [form.Route, form.Pattern!];
+        return new(endpoint.DisplayName ?? "", pattern, example, free, methods, readsQuery, [.. routes.Distinct(StringComparer.Ordinal)]);
 
         string Write(Func<RoutePatternParameterPart, string> ofValue) =>
             "/" + string.Join('/', segments.Select(segment => string.Concat(segment.Parts.Select(part => TextOf(part, ofValue)))));

@@ -11,6 +11,9 @@ internal sealed record AttributeSource(IReadOnlySet<string> Names, Func<string, 
     /// <summary>Whether code has named an attribute, but had no value for it.</summary>
     public Func<string, bool> HasNamed { get; init; } = _ => false;
 
+    /// <summary>Whether code in another process adds attributes, so that <see cref="HasNamed"/> cannot know them.</summary>
+    public Func<bool> HasUnknownNames { get; init; } = () => false;
+
     /// <summary>Whether others may ask the same rules, with attributes of their own.</summary>
     public Func<bool> HasOtherCallers { get; init; } = () => true;
 }

@@ -140,7 +140,7 @@ internal sealed class MissingAttributes
         var similar = Nearest.Of(name, request.Select(attribute => attribute.Name).Concat(_source.Names));
         var isShown = headers?.ContainsKey(name) == true || IsMisspelled(name, similar);
         var isMissing = isProven || !_source.MayAdd(name);
-        var isMistake = isShown || (isMissing && IsLikely(suspect, name));
+        var isMistake = isShown || (isMissing && IsLikely(suspect, name) && !_source.HasUnknownNames());
         if (isMistake && suspect.TryClear())
         {
             var effect = suspect.IsNamed ? "counts these requests together" : "limits none of these requests";

@@ -81,10 +81,9 @@ internal sealed class RequestCheck(
         names.UnionWith(parts.HasHubFilter ? ["hub", "hub-method", "connection"] : []);
         var hasUsers = _options.HasOwnUser || services.GetRequiredService<IOptions<AuthenticationOptions>>().Value.Schemes.Any();
         names.UnionWith(hasUsers ? [AttributeNames.User] : []);
-        var hasCode = _options.Attributes is not null || _options.AttributesAsync is not null;
         return new(names, FixOf)
         {
-            MayAdd = name => hasCode || name == AttributeNames.User,
+            MayAdd = name => _options.HasAttributeCode || name == AttributeNames.User,
             HasNamed = _options.NamesWithoutValue.ContainsKey,
             HasOtherCallers = HasOtherCallers,
         };

@@ -13,6 +13,8 @@ internal sealed class RuleCoverage(ApplicationOutline outline)
 
     private List<SpelledPath[]> Handlers => field ??= [.. outline.Handlers.Select(paths => Array.ConvertAll(paths, Spell))];
 
+    private List<SpelledPath[]> Routes => field ??= [.. outline.Handlers.Select(RoutesOf)];
+
     /// <summary>Returns the rules that limit requests under conditions.</summary>
     public static IEnumerable<Rule> LimitsOf(RuleSet rules) => rules.Rules.Select(rules.AsMatched)
         .Where(rule => rule is { OnlyByName: false, Mode: not RuleMode.Off, Limit: not UnlimitedSpec, Match.Count: > 0 })
@@ -30,38 +32,18 @@ internal sealed class RuleCoverage(ApplicationOutline outline)
     public IEnumerable<string> FindPartial(RuleSet rules) => LimitsOf(rules).Select(FindPartial).OfType<string>();
 
     /// <summary>Returns a sentence if a rule covers only some paths of a handler. It quotes the application's patterns only.</summary>
-    public string? FindPartial(Rule rule)
+    public string? FindPartial(Rule rule) => FindPartial(rule, AttributeNames.Path) ?? FindPartial(rule, AttributeNames.Route);
+
+    private static SpelledPath[] RoutesOf(HandlerPath[] handler)
     {
-        if (Compile(rule, AttributeNames.Path, outline.Ignored) is not { } ofPath)
-        {
-            return null;
-        }
-
-        // A backslash at the start marks a pattern as intended.
-        if (ofPath.Source.Patterns.Any(pattern => pattern.StartsWith('\\')))
-        {
-            return null;
-        }
-
-        var ofMethod = Compile(rule, AttributeNames.Method, outline.Ignored);
-        Predicate<string> isMatch = ofPath.IsMatch;
-        Predicate<SpelledPath> isCovered = one => Array.Exists(one.Examples, isMatch);
-        foreach (var handler in Handlers.Where(handler => Array.Exists(handler, isCovered)))
-        {
-            var paths = handler.Where(one => Serves(one.Path, ofMethod)).ToLookup(one => isCovered(one), one => one.Path);
-            if (SentenceOf(rule, paths[true], paths[false]) is { } sentence)
-            {
-                return sentence;
-            }
-        }
-
-        return null;
+        var routed = handler.Where(path => path.Routes.Count > 0);
+        return [.. routed.Select(path => new SpelledPath(path with { Pattern = path.Routes[0] }, [.. path.Routes]))];
     }
 
     private static bool Serves(HandlerPath path, CompiledCondition? method) =>
         method is not { } condition || path.Methods.Count == 0 || path.Methods.Any(condition.IsMatch);
 
-    private static string? SentenceOf(Rule rule, IEnumerable<HandlerPath> matched, IEnumerable<HandlerPath> others)
+    private static string? SentenceOf(Rule rule, string attribute, IEnumerable<HandlerPath> matched, IEnumerable<HandlerPath> others)
     {
         if (matched.MinBy(path => path.Values) is not { } covered)
         {
@@ -78,7 +60,36 @@ internal sealed class RuleCoverage(ApplicationOutline outline)
         }
 
         return $"The rule '{rule.Id}' covers the endpoint '{covered.Endpoint}' only in part: it matches '{covered.Pattern}', "
-            + $"but not {string.Join(" or ", missed)}. Add these patterns to its path, or name the rule on the endpoint";
+            + $"but not {string.Join(" or ", missed)}. Add these patterns to its {attribute}, or name the rule on the endpoint";
+    }
+
+    private string? FindPartial(Rule rule, string attribute)
+    {
+        if (Compile(rule, attribute, outline.Ignored) is not { } ofPath)
+        {
+            return null;
+        }
+
+        // A backslash at the start marks a pattern as intended.
+        if (ofPath.Source.Patterns.Any(pattern => pattern.StartsWith('\\')))
+        {
+            return null;
+        }
+
+        var ofMethod = Compile(rule, AttributeNames.Method, outline.Ignored);
+        Predicate<string> isMatch = ofPath.IsMatch;
+        Predicate<SpelledPath> isCovered = one => Array.Exists(one.Examples, isMatch);
+        var handlers = attribute == AttributeNames.Path ? Handlers : Routes;
+        foreach (var handler in handlers.Where(handler => Array.Exists(handler, isCovered)))
+        {
+            var paths = handler.Where(one => Serves(one.Path, ofMethod)).ToLookup(one => isCovered(one), one => one.Path);
+            if (SentenceOf(rule, attribute, paths[true], paths[false]) is { } sentence)
+            {
+                return sentence;
+            }
+        }
+
+        return null;
     }
 
     private SpelledPath Spell(HandlerPath path)

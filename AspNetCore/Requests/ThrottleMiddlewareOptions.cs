@@ -107,6 +107,9 @@ public sealed class ThrottleMiddlewareOptions
     /// <summary>The prefixes of the application's <c>UsePathBase</c>.</summary>
     internal PathBases PathBases { get; set; } = PathBases.None;
 
+    /// <summary>Whether the application's code adds attributes.</summary>
+    internal bool HasAttributeCode => Attributes is not null || AttributesAsync is not null;
+
     /// <summary>Returns the rules in force, if this process knows them.</summary>
     internal Func<RuleSet?>? FindRules { get; set; }
 

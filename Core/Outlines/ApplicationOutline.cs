@@ -10,6 +10,12 @@ namespace Throttle.Core.Outlines;
 internal sealed record ApplicationOutline(
     IReadOnlyList<HandlerPath[]> Handlers, IReadOnlyList<PageOutline> Pages, IReadOnlyList<string> PathBases, IgnoredSpelling Ignored)
 {
+    /// <summary>The attributes that its settings provide, beside those of every application. A single request may lack them.</summary>
+    public IReadOnlyList<string> Attributes { get; init; } = [];
+
+    /// <summary>Whether its code may add further attributes.</summary>
+    public bool HasAttributeCode { get; init; }
+
     /// <summary>Whether there is nothing to compare.</summary>
-    public bool IsEmpty => Handlers.Count == 0 && Pages.Count == 0;
+    public bool IsEmpty => Handlers.Count == 0 && Pages.Count == 0 && Attributes.Count == 0 && !HasAttributeCode;
 }

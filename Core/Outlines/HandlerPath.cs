@@ -7,5 +7,12 @@ namespace Throttle.Core.Outlines;
 /// <param name="Values">The number of its parameters that may have any value.</param>
 /// <param name="Methods">The HTTP methods of its endpoint; empty for all.</param>
 /// <param name="ReadsQuery">Whether the handler also takes the values of these parameters from the query.</param>
+/// <param name="Routes">The values of the attribute <c>route</c> by which a rule finds its endpoint. The first one is its own.</param>
 internal sealed record HandlerPath(
-    string Endpoint, string Pattern, string Example, long Values, IReadOnlyList<string> Methods, bool ReadsQuery);
+    string Endpoint,
+    string Pattern,
+    string Example,
+    long Values,
+    IReadOnlyList<string> Methods,
+    bool ReadsQuery,
+    IReadOnlyList<string> Routes);

@@ -11,6 +11,7 @@ namespace Throttle.Server.Remote;
 internal sealed class RemoteFront : IFront
 {
     public void AddServices(IServiceCollection services) => services
+        .AddSingleton<MiddlewareAttributes>()
         .AddSingleton<RemoteRequests>()
         .AddSingleton<RemoteAnswers>()
         .AddSingleton<RemoteGrpc>()

@@ -16,7 +16,7 @@ namespace Throttle.Server.Remote;
 /// <summary>Throttle's own gRPC service. Its words, limits and scopes are those of the HTTP API.</summary>
 internal sealed partial class RemoteGrpc(
     IThrottle throttle, AdminBuckets admin, IRules rules, RemoteRequests requests, RemoteAnswers answers, GrpcReplay replay,
-    WaitingRequests waiting, ServerOptions? options = null)
+    WaitingRequests waiting, MiddlewareAttributes middleware, ServerOptions? options = null)
     : Service.ThrottleBase
 {
     // An application that embeds the API has no options of a server.
@@ -44,6 +44,7 @@ internal sealed partial class RemoteGrpc(
     public override Task<Wire.CompareEndpointsResponse> CompareEndpoints(Wire.CompareEndpointsRequest request, ServerCallContext context)
     {
         var outline = RemoteOutlines.Read(request);
+        middleware.Learn(outline);
         return Task.FromResult(EndpointComparison.Answer(outline, rules.Current, context));
     }
 

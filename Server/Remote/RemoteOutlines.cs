@@ -12,6 +12,7 @@ internal static class RemoteOutlines
     private const int MaxPaths = 10_000;
     private const int MaxNamedRules = 2_000;
     private const int MaxMethods = 16;
+    private const int MaxRoutes = 2;
     private const int MaxTextLength = 1_000;
 
     /// <exception cref="ApiProblemException">A field is out of range.</exception>
@@ -23,6 +24,7 @@ internal static class RemoteOutlines
         }
 
         CheckList("path_bases", request.PathBases, MaxPathBases, MaxTextLength);
+        CheckList("attributes", request.Attributes, ApiLimits.MaxAttributes, ApiLimits.MaxNameLength);
 
         // Each path is compared without a base, and behind each base.
         var mostPaths = MaxPaths / (request.PathBases.Count + 1);
@@ -31,7 +33,11 @@ internal static class RemoteOutlines
         CheckCount("pages", request.Pages.Sum(page => page.Rules.Count), "rules", MaxNamedRules);
         var handlers = request.Handlers.Select(Read).ToList();
         var pages = request.Pages.Select(Read).ToList();
-        return new(handlers, pages, request.PathBases, (IgnoredSpelling)request.IgnoredSpelling);
+        return new(handlers, pages, request.PathBases, (IgnoredSpelling)request.IgnoredSpelling)
+        {
+            Attributes = request.Attributes,
+            HasAttributeCode = request.HasAttributeCode,
+        };
     }
 
     private static HandlerPath[] Read(Wire.Handler handler, int index) =>
@@ -43,7 +49,8 @@ internal static class RemoteOutlines
         CheckText($"{field}.pattern", path.Pattern, MaxTextLength);
         CheckText($"{field}.example", path.Example, MaxTextLength);
         CheckList($"{field}.methods", path.Methods, MaxMethods, ApiLimits.MaxNameLength);
-        return new(path.Endpoint, path.Pattern, path.Example, path.Values, path.Methods, path.ReadsQuery);
+        CheckList($"{field}.routes", path.Routes, MaxRoutes, MaxTextLength);
+        return new(path.Endpoint, path.Pattern, path.Example, path.Values, path.Methods, path.ReadsQuery, path.Routes);
     }
 
     private static PageOutline Read(Wire.Page page, int index)

@@ -15,7 +15,7 @@ using Wire = Throttle.Remote.Protocol;
 namespace Throttle.Server.Remote;
 
 /// <summary>Reads the requests of Throttle's gRPC service. They have the same limits as those of the HTTP API.</summary>
-internal sealed class RemoteRequests(IRules rules, SetupLog setup)
+internal sealed class RemoteRequests(IRules rules, SetupLog setup, MiddlewareAttributes middleware)
 {
     private const int MaxMoreRules = 32;
 
@@ -55,7 +55,7 @@ internal sealed class RemoteRequests(IRules rules, SetupLog setup)
         context.CheckRules(rules.Current, asked);
         if (attributes.Ignores != IgnoredSpelling.None)
         {
-            setup.Check(rules.Current, asked, headers: null, nameof(RemoteSpellings.Middleware), _ => RemoteSpellings.Middleware);
+            setup.Check(rules.Current, asked, headers: null, nameof(MiddlewareAttributes), middleware.Describe);
         }
 
         return request.MoreRules.Count == 0 ? asked : WithMoreRules(context, asked, request.MoreRules, path);

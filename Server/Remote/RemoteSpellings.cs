@@ -16,19 +16,6 @@ internal static class RemoteSpellings
     private const OtherSpellings Known =
         OtherSpellings.OfPaths | OtherSpellings.FixedBase | OtherSpellings.AliasesInKeys | OtherSpellings.ClaimedBase;
 
-    /// <summary>
-    /// The attributes of callers that ignore a spelling. That is the middleware, which does not know the rules of a server.
-    /// </summary>
-    public static AttributeSource Middleware { get; } = new(
-        new HashSet<string>(StringComparer.Ordinal)
-        {
-            AttributeNames.Ip, AttributeNames.Method, AttributeNames.Path, AttributeNames.Host, AttributeNames.Route, AttributeNames.User,
-        },
-        attribute => $"in the application, {RequestCheck.FixOf(attribute)}")
-    {
-        MayAdd = _ => true,
-    };
-
     /// <exception cref="ApiProblemException">A field is out of range.</exception>
     public static Attributes Read(Wire.AcquireRequest request, in Attributes attributes, string path)
     {

@@ -154,6 +154,9 @@ public sealed class SetupWarningTests
     [InlineData("route", "/Account/Login", "which no endpoint has; write '/Account/Login/{id?}'")]
     [InlineData("route", "/api/value", "write '/api/Values'")]
     [InlineData("route", "/api/**", null)]
+    [InlineData("route", "/signin", "it matches '/signin', but not '/logon'. Add these patterns to its route")]
+    [InlineData("route", "/*n", null)]
+    [InlineData("route", "/Home/Index/{id?}", null)]
     public async Task Rule_ThatMissesPathsOfItsEndpoint_IsNamedAtTheStart(string attribute, string pattern, string? warning)
     {
         await using var app = await StartAsync(Twice(attribute, pattern));
