@@ -59,7 +59,7 @@ public sealed class ForwardedPrefixTests
 
         Assert.Equal("200", await app.AskAsync("/t/acme/x"));
         Assert.Equal("200", await app.StatusesAsync(1, "/t/acme/x", Header, "/t/other"));
-        foreach (var prefix in (string[])["/t", "/t/b", "/v1", "/v1/t/c", "/t/acme"])
+        foreach (var prefix in (string[])["/t", "/t/b", "/v1", "/v1/t/c", "/t/acme", "/t/d//", "//", "/t/e/..", "/%2F", "/t/%C3%A9;x"])
         {
             Assert.Equal((prefix, "429"), (prefix, await app.StatusesAsync(1, "/t/acme/x", Header, prefix)));
         }
