@@ -35,10 +35,20 @@ internal readonly struct EnvoyReadings
     /// <summary>The request, with one more descriptor for each reading that has another bucket.</summary>
     public EnvoyRequest Request { get; }
 
+    /// <summary>Whether a descriptor has several readings.</summary>
+    public bool AreSeveral => _added.Count > 0;
+
+    /// <summary>Returns the index of the sent descriptor that one of <see cref="Request"/> is a reading of.</summary>
+    public int OriginOf(int index)
+    {
+        var sentCount = Request.Descriptors.Length - _added.Count;
+        return index < sentCount ? index : _added[index - sentCount].Origin;
+    }
+
     /// <summary>Returns the verdict with one status for each descriptor that the proxy sent: the strictest of its readings.</summary>
     public EnvoyVerdict Fold(EnvoyVerdict verdict)
     {
-        if (_added.Count == 0)
+        if (!AreSeveral)
         {
             return verdict;
         }
@@ -52,8 +62,13 @@ internal readonly struct EnvoyReadings
         return verdict with { Statuses = statuses };
     }
 
-    private static int PathLengthOf(EnvoyDescriptor descriptor) =>
-        descriptor.Normalize().Where(entry => Spelling.IsPath(entry.Key)).Sum(entry => entry.Value.Length);
+    /// <summary>The plainest spelling has the lowest rank.</summary>
+    private static (int Length, int OtherSchemes) RankOf(EnvoyDescriptor descriptor)
+    {
+        var entries = descriptor.Normalize();
+        var spelled = entries.Where(entry => Spelling.IsPath(entry.Key) || AuthScheme.IsIn(entry.Key));
+        return (spelled.Sum(entry => entry.Value.Length), entries.Count(EnvoySpellings.HasOtherScheme));
+    }
 
     /// <summary>Returns one spelling for each limit, starting with the descriptor's own. An unlimited spelling has no key.</summary>
     private static IEnumerable<(EnvoyDescriptor Descriptor, string? BucketKey)> OncePerLimit(
@@ -66,8 +81,8 @@ internal readonly struct EnvoyReadings
             .GroupBy(spelled => spelled.Match?.FileRule, StringComparer.Ordinal);
         foreach (var ofLimit in byLimit)
         {
-            // Otherwise each parameter, and a last slash, would make a new bucket.
-            var (chosen, match) = ofLimit.MinBy(spelled => PathLengthOf(spelled.Descriptor));
+            // Otherwise each parameter, a last slash, and each case of a scheme would make a new bucket.
+            var (chosen, match) = ofLimit.MinBy(spelled => RankOf(spelled.Descriptor));
             yield return (chosen, match is { Limit.IsUnlimited: false } ? match.BucketKey : null);
         }
     }

@@ -40,7 +40,8 @@ internal sealed class EnvoyService(
         var plan = EnvoyPlan.Of(config, readings.Request);
         await KeepWrittenKeysAsync(config, readings.Request, plan, cancellationToken).ConfigureAwait(false);
         var calls = CallsOf(plan, readings.Request);
-        var uncounted = options.AllOrNone ? await LeaveUncountedAsync(plan, calls, cancellationToken).ConfigureAwait(false) : [];
+        var looksFirst = options.AllOrNone || readings.AreSeveral;
+        var uncounted = looksFirst ? await LeaveUncountedAsync(plan, readings, calls, cancellationToken).ConfigureAwait(false) : [];
         var answers = await AskAsync(calls, cancellationToken).ConfigureAwait(false);
         var verdict = EnvoyVerdict.Of(plan, StatusesOf(plan, readings.Request, answers, uncounted), options.Shadow, options.Quota);
         if (verdict.IsShadowed)
@@ -87,8 +88,10 @@ internal sealed class EnvoyService(
     /// Checks all buckets before hits are counted. If the request will be refused, the calls that fit are changed so that they take nothing,
     /// unless their hits may have been used. Taking the hits and giving them back would be wrong, because a new window could begin in between.
     /// </summary>
+    /// <remarks>Without <see cref="EnvoyOptions.AllOrNone"/>, this spares only the other readings of a refused descriptor.</remarks>
     /// <returns>The indexes of the changed calls.</returns>
-    private async ValueTask<HashSet<int>> LeaveUncountedAsync(EnvoyPlan plan, InlineCall[] calls, CancellationToken cancellationToken)
+    private async ValueTask<HashSet<int>> LeaveUncountedAsync(
+        EnvoyPlan plan, EnvoyReadings readings, InlineCall[] calls, CancellationToken cancellationToken)
     {
         var looked = await AskAsync(Array.ConvertAll(calls, call => call with { Permits = 0, Action = InlineAction.Take }), cancellationToken).ConfigureAwait(false);
         bool Fits(int i) => calls[i].Action == InlineAction.GiveBack || looked[i].Remaining >= Math.Max(1, calls[i].Permits);
@@ -102,7 +105,11 @@ internal sealed class EnvoyService(
             return [];
         }
 
-        var fitting = Enumerable.Range(0, calls.Length).Where(i => calls[i].Action == InlineAction.Take && Fits(i)).ToHashSet();
+        var descriptors = Enumerable.Range(0, plan.Matches.Length).ToList();
+        var refused = descriptors.Where(i => expected[i].IsOver).Select(readings.OriginOf).ToHashSet();
+        var origins = descriptors.Where(i => plan.Matches[i] is { Limit.Spec: not null }).Select(readings.OriginOf).ToList();
+        var spared = Enumerable.Range(0, calls.Length).Where(i => options.AllOrNone || refused.Contains(origins[i]));
+        var fitting = spared.Where(i => calls[i].Action == InlineAction.Take && Fits(i)).ToHashSet();
         foreach (var i in fitting)
         {
             calls[i] = calls[i] with { Permits = 0 };

@@ -5,7 +5,7 @@ using Throttle.Core.Rules.Matching;
 
 namespace Throttle.Server.Envoy;
 
-/// <summary>Finds the spellings that one list of descriptors has for the path or the method of a request.</summary>
+/// <summary>Finds the spellings that one list of descriptors has for the path, the method or the credentials of a request.</summary>
 internal sealed class EnvoySpellings
 {
     private readonly ILookup<(string Key, string Path), PathView> _exact;
@@ -27,7 +27,10 @@ internal sealed class EnvoySpellings
     }
 
     /// <summary>Whether an entry can have other spellings.</summary>
-    public static bool Has(EnvoyEntry entry) => Spelling.IsPath(entry.Key) || Spelling.IsMethod(entry.Key);
+    public static bool Has(EnvoyEntry entry) => Spelling.IsPath(entry.Key) || Spelling.IsMethod(entry.Key) || HasOtherScheme(entry);
+
+    /// <summary>Whether an entry has credentials in another spelling than the normal one.</summary>
+    public static bool HasOtherScheme(EnvoyEntry entry) => AuthScheme.IsIn(entry.Key) && AuthScheme.FindAlias(entry.Value) is not null;
 
     /// <summary>Returns the other spellings of normal entries that lead through a configuration; null if there are none.</summary>
     public static List<EnvoyEntry[]>? Of(EnvoyNodes top, EnvoyEntry[] entries, OtherSpellings spellings)
@@ -78,6 +81,14 @@ internal sealed class EnvoySpellings
         {
             var isReadAsGet = entry.Value == HttpMethods.Head && own?.Pattern != HttpMethods.Head;
             return isReadAsGet && spellings.HasFlag(OtherSpellings.Aliases) ? [HttpMethods.Get] : [];
+        }
+
+        if (HasOtherScheme(entry) && spellings.HasFlag(OtherSpellings.Aliases))
+        {
+            // A descriptor such as 'bearer *' keeps its requests.
+            var isNamed = own is not null && AuthScheme.FindAlias(own.Pattern) is not null;
+            var other = isNamed ? AuthScheme.WithOneBlank(entry.Value) : AuthScheme.Respell(entry.Value);
+            return other == entry.Value ? [] : [other];
         }
 
         var noticed = Spelling.IsPath(entry.Key) ? _ofValues | TestedSpellings.OfText(entry.Value) : OtherSpellings.None;

@@ -91,6 +91,52 @@ public sealed class EnvoySpellingTests
         }
     }
 
+    [Theory]
+    [InlineData("Bearer trial-1", "bearer trial-1", "BEARER  trial-1")]
+    [InlineData("bearer T", "Bearer  T", "Bearer T")]
+    [InlineData("basic old-1", "basic  old-1", "basic old-1")]
+    public async Task Credentials_InAnotherSpelling_SpendTheSameLimit(string first, string second, string third)
+    {
+        const string OfTokens = """
+            domain: edge
+            descriptors:
+              - { key: authorization, rate_limit: &two { unit: day, requests_per_unit: 2 } }
+              - { key: authorization, value: 'Bearer trial-*', rate_limit: *two }
+              - { key: authorization, value: 'basic *', rate_limit: *two }
+            """;
+        await using var node = await EnvoyTestNode.StartAsync([new("a.yaml", OfTokens)]);
+
+        Assert.Equal("200 200 429 200", await StatusesAsync(node, "authorization", first, second, third, "Bearer other"));
+    }
+
+    [Fact]
+    public async Task Request_ThatOneOfItsReadingsRefuses_CostsTheOthersNothing()
+    {
+        const string OfPaths = """
+            domain: edge
+            descriptors:
+              - { key: path, rate_limit: { unit: day, requests_per_unit: 1 } }
+              - { key: path, value: /big, rate_limit: { unit: day, requests_per_unit: 3 } }
+            """;
+        await using var node = await EnvoyTestNode.StartAsync([new("a.yaml", OfPaths)]);
+
+        Assert.Equal("200 429 429 429", await StatusesAsync(node, "path", "/big/", "/big/", "/big/", "/big/"));
+        Assert.Equal("200 200 429", await StatusesAsync(node, "path", "/big", "/big", "/big"));
+    }
+
+    private static async Task<string> StatusesAsync(EnvoyTestNode node, string key, params string[] values)
+    {
+        var statuses = new List<int>();
+        foreach (var value in values)
+        {
+            object[] entries = [new { key, value }];
+            var body = JsonSerializer.Serialize(new { domain = "edge", descriptors = new[] { new { entries } } });
+            statuses.Add((await node.AskAsync(body)).Status);
+        }
+
+        return string.Join(' ', statuses);
+    }
+
     private static async Task<bool> PassesAsync(EnvoyTestNode node, string domain, string request)
     {
         object[] entries = [new { key = "path", value = request.Split(' ')[1] }, new { key = "method", value = request.Split(' ')[0] }];
