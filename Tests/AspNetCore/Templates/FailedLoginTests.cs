@@ -185,6 +185,21 @@ public sealed class FailedLoginTests
     }
 
     [Theory]
+    [InlineData("throttle")]
+    [InlineData("authentication throttle authorization")]
+    [InlineData("authentication authorization throttle")]
+    public async Task User_OfAnotherSchemeThanTheEndpoints_IsNotCharged(string order)
+    {
+        await using var app =
+            await StartAsync(order, isNamed: false, services => services.AddThrottle(LimitBy.TokenBucket("users", 2, "1/h", "user")));
+        Assert.Equal("200", await app.StatusesAsync(1, "/second", "Second", "right ada"));
+        app.Client.DefaultRequestHeaders.Add("First", "right bob");
+
+        Assert.Equal("200 429", await app.StatusesAsync(2, "/second", "Second", "right ada"));
+        Assert.Equal("200 200 429", await app.StatusesAsync(3, "/first"));
+    }
+
+    [Theory]
     [InlineData("routing throttle authentication authorization", "user", "UseThrottle runs before UseAuthentication")]
     [InlineData("throttle routing authentication authorization", "route", "UseThrottle runs before UseRouting")]
     [InlineData("throttle routing authentication authorization", "host", null)]
