@@ -1,5 +1,5 @@
-using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features.Authentication;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
@@ -17,8 +17,13 @@ internal sealed class RequestCheck(
     CoverageCheck coverage,
     SetupLog log)
 {
+    // Tokens of services may lack a user beside those of people.
+    private const int NamelessAsProof = 100;
+
     private readonly ThrottleMiddlewareOptions _options = options.Value;
     private volatile bool _knowsProxy;
+    private volatile bool _knowsUsers;
+    private int _nameless;
 
     private Func<RuleSet, AttributeSource> Describe => field ??= SourceFor;
 
@@ -40,6 +45,11 @@ internal sealed class RequestCheck(
         if (!_knowsProxy && rules?.ReadAttributes.Contains(AttributeNames.Ip) != false)
         {
             CheckProxy(context, attributes);
+        }
+
+        if (!_knowsUsers && rules?.ReadAttributes.Contains(AttributeNames.User) != false)
+        {
+            CheckUser(context, attributes, rules is null ? log.Inform : log.Warn);
         }
 
         if (rules is not null)
@@ -73,14 +83,30 @@ internal sealed class RequestCheck(
         }
     }
 
+    private void CheckUser(HttpContext context, in Attributes attributes, Action<string> tell)
+    {
+        if (_options.HasOwnUser || attributes.Find(AttributeNames.User) is not null)
+        {
+            _knowsUsers = true;
+            return;
+        }
+
+        var isAuthenticated = context.Features.Get<IHttpAuthenticationFeature>()?.User?.Identity?.IsAuthenticated == true;
+        if (isAuthenticated && Interlocked.Increment(ref _nameless) == NamelessAsProof)
+        {
+            _knowsUsers = true;
+            tell("Rules by user miss the authenticated requests, because they have no 'user': their identities lack the claims "
+                + "NameIdentifier and 'sub', and a name. Set options.User to read the claim that identifies a caller");
+        }
+    }
+
     private AttributeSource SourceFor(RuleSet rules)
     {
         HashSet<string> names = [AttributeNames.Ip, AttributeNames.Method, AttributeNames.Path, AttributeNames.Host, AttributeNames.Route];
         names.UnionWith(LoggedHeaders.NamesFor(rules));
         names.UnionWith(_options.Headers.Select(header => header.ToLowerInvariant()));
         names.UnionWith(parts.HasHubFilter ? ["hub", "hub-method", "connection"] : []);
-        var hasUsers = _options.HasOwnUser || services.GetRequiredService<IOptions<AuthenticationOptions>>().Value.Schemes.Any();
-        names.UnionWith(hasUsers ? [AttributeNames.User] : []);
+        names.UnionWith(EndpointUser.MayExist(services, _options) ? [AttributeNames.User] : []);
         return new(names, FixOf)
         {
             MayAdd = name => _options.HasAttributeCode || name == AttributeNames.User,

@@ -47,10 +47,10 @@ internal sealed class ServerComparison(IServiceProvider services, SetupLog log) 
         try
         {
             var remote = Decorators.Find<IRemoteThrottle>(services.GetService<IThrottle>());
-            if (remote is not null && RulesInForce.SourceOf(services) is null && Describe() is { IsEmpty: false } outline)
+            if (remote is not null && RulesInForce.SourceOf(services) is null)
             {
                 var stopping = services.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? CancellationToken.None;
-                await FollowAsync(remote, outline, stopping).ConfigureAwait(false);
+                await FollowAsync(remote, Describe(), stopping).ConfigureAwait(false);
             }
         }
         catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
@@ -71,7 +71,12 @@ internal sealed class ServerComparison(IServiceProvider services, SetupLog log) 
     {
         var endpoints = services.GetService<EndpointDataSource>()?.Endpoints ?? [];
         var options = services.GetRequiredService<IOptions<ThrottleMiddlewareOptions>>().Value;
-        var outline = EndpointOutlines.Of(endpoints, options);
+        var headers = options.Headers.Select(header => header.ToLowerInvariant());
+        var outline = EndpointOutlines.Of(endpoints, options) with
+        {
+            Attributes = [.. EndpointUser.MayExist(services, options) ? headers.Append(AttributeNames.User) : headers],
+            HasAttributeCode = options.HasAttributeCode,
+        };
 
         // Without the middleware, only named rules apply.
         return services.GetRequiredService<RegisteredParts>().HasMiddleware ? outline : outline with { Handlers = [] };

@@ -15,7 +15,4 @@ internal sealed record ApplicationOutline(
 
     /// <summary>Whether its code may add further attributes.</summary>
     public bool HasAttributeCode { get; init; }
-
-    /// <summary>Whether there is nothing to compare.</summary>
-    public bool IsEmpty => Handlers.Count == 0 && Pages.Count == 0 && Attributes.Count == 0 && !HasAttributeCode;
 }

@@ -12,17 +12,15 @@ internal sealed class MiddlewareAttributes
 
     private readonly ConcurrentDictionary<string, bool> _announced = new(StringComparer.Ordinal);
     private volatile bool _hasCode;
+    private volatile bool _hasLearned;
 
     public MiddlewareAttributes()
     {
-        HashSet<string> names =
-        [
-            AttributeNames.Ip, AttributeNames.Method, AttributeNames.Path, AttributeNames.Host, AttributeNames.Route, AttributeNames.User,
-        ];
+        HashSet<string> names = [AttributeNames.Ip, AttributeNames.Method, AttributeNames.Path, AttributeNames.Host, AttributeNames.Route];
         var source = new AttributeSource(names, attribute => $"in the application, {RequestCheck.FixOf(attribute)}")
         {
             MayAdd = _ => true,
-            HasNamed = _announced.ContainsKey,
+            HasNamed = IsNamed,
             HasUnknownNames = () => _hasCode,
         };
         Describe = _ => source;
@@ -43,5 +41,10 @@ internal sealed class MiddlewareAttributes
         {
             _announced[name] = true;
         }
+
+        _hasLearned = true;
     }
+
+    /// <summary>An application of 0.4.0 names no attributes, and may have users.</summary>
+    private bool IsNamed(string name) => _announced.ContainsKey(name) || (name == AttributeNames.User && !_hasLearned);
 }

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Security.Claims;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.HttpOverrides;
 using Microsoft.Extensions.DependencyInjection;
@@ -76,6 +77,26 @@ public sealed class SetupWarningTests
             addServices: services => _ = setup == "authentication" ? services.AddAuthentication().AddCookie() : null);
 
         await app.StatusesAsync(101, "/api/values");
+
+        AssertLogged(app, warning);
+    }
+
+    [Theory]
+    [InlineData("user", "client_id", "they have no 'user'")]
+    [InlineData("user", "sub", null)]
+    [InlineData("ip", "client_id", null)]
+    public async Task User_ThatNoAuthenticatedRequestHas_IsNamed(string key, string claim, string? warning)
+    {
+        await using var app = await StartAsync(
+            Twice("path", "/**", key),
+            app => app.Use((context, next) =>
+            {
+                context.User = new(new ClaimsIdentity([new(claim, "ada")], "Token"));
+                return next(context);
+            }),
+            addServices: services => services.AddAuthentication().AddCookie());
+
+        await app.StatusesAsync(101, "/");
 
         AssertLogged(app, warning);
     }

@@ -39,6 +39,8 @@ internal sealed class PageSite : IAsyncDisposable
 
     public Task StartAsync() => _app.StartAsync();
 
+    public Task WaitForComparisonAsync() => _app.Services.GetRequiredService<ServerComparison>().StartAsync();
+
     /// <summary>Sends a request five times, and returns how often a handler ran.</summary>
     public async Task<int> CountRunsAsync(string method, string path)
     {

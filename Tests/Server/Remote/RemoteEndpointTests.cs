@@ -116,17 +116,17 @@ public sealed class RemoteEndpointTests
     }
 
     [Fact]
-    public async Task Application_WithOnePathForEachHandler_DescribesNothing()
+    public async Task Application_WithOnePathForEachHandler_DescribesNoHandler()
     {
         await using var node = await TestNode.StartAsync(Rules, GrpcCaller.Listen);
         await using var link = new FaultyLink(RemoteHarness.AddressOf(node.Node));
-        await using var site = new PageSite(link.Address, app => app.MapGet("/one", () => "in"));
+        await using var site = new PageSite(link.Address, app => app.MapGet("/single-path", () => "in"));
+
         await site.StartAsync();
+        await site.WaitForComparisonAsync();
 
-        await site.CountRunsAsync("GET", "/one");
-
-        Assert.True(link.HasCarried("AcquireEach"));
-        Assert.False(link.HasCarried("CompareEndpoints"));
+        Assert.True(link.HasCarried("CompareEndpoints"));
+        Assert.False(link.HasCarried("single-path"));
     }
 
     [Fact]

@@ -19,6 +19,7 @@ public sealed class RemoteMiddlewareTests
         rules:
           - { id: links, match: { path: "/s/{code}/{n}", method: GET }, key: [code, n], limit: &two { algorithm: sliding-log, limit: 2, window: 1d } }
           - { id: keys, match: { path: /api/** }, key: [x-api-key|hash], limit: *two }
+          - { id: users, match: { path: /me }, key: [user], limit: *two }
           - { id: general, match: { method: PUT, path: { not: /static/** } }, limit: *two }
         """;
 
@@ -66,6 +67,22 @@ public sealed class RemoteMiddlewareTests
         await StatusesAsync(app, [.. Enumerable.Repeat("GET /api/orders", 110)]);
 
         Assert.DoesNotContain(log.Lines, line => line.StartsWith("The rule", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task User_ThatTheApplicationCannotHave_IsNamedByTheServer(bool hasUsers)
+    {
+        using var log = new LoggedWarnings();
+        await using var node = await TestNode.StartAsync(Rules, GrpcCaller.Listen, services => services.AddSingleton<ILoggerProvider>(log));
+        using var remote = Connect(node);
+        await using var app = await StartAsync(remote, hasUsers ? options => options.User = _ => null : null);
+        await app.Services.GetRequiredService<ServerComparison>().StartAsync();
+
+        await StatusesAsync(app, [.. Enumerable.Repeat("GET /me", 110)]);
+
+        Assert.Equal(!hasUsers, log.Contains("they lack the attribute 'user'; in the application, add authentication"));
     }
 
     [Theory]
