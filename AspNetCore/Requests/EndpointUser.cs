@@ -4,7 +4,6 @@ using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Authorization.Policy;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Options;
 
 namespace Throttle.AspNetCore.Requests;
 
@@ -35,10 +34,6 @@ internal static class EndpointUser
         var ticket = context.Features.Get<IAuthenticateResultFeature>()?.AuthenticateResult?.Ticket;
         return ticket is null ? read(context) : WithOtherUserAsync(context, endpoint, ticket.AuthenticationScheme, read);
     }
-
-    /// <summary>Whether the application has a way to find users.</summary>
-    public static bool MayExist(IServiceProvider services, ThrottleMiddlewareOptions options) =>
-        options.HasOwnUser || services.GetRequiredService<IOptions<AuthenticationOptions>>().Value.Schemes.Any();
 
     /// <summary>Whether the credentials of a request were checked, and are missing or wrong for an endpoint that needs a user.</summary>
     public static async ValueTask<bool> LacksUserAsync(HttpContext context) =>

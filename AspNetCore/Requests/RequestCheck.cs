@@ -1,3 +1,4 @@
+using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features.Authentication;
 using Microsoft.Extensions.DependencyInjection;
@@ -35,6 +36,14 @@ internal sealed class RequestCheck(
         _ => $"for a header call options.Headers.Add(\"{attribute}\"), for a segment write {{{attribute}}} in the rule's path, "
             + "or add it in options.Attributes",
     };
+
+    /// <summary>Returns the attributes that an application's settings add: its headers, and the user if it has authentication.</summary>
+    public static IEnumerable<string> NamesFromSettings(IServiceProvider services, ThrottleMiddlewareOptions options)
+    {
+        var headers = options.Headers.Select(header => header.ToLowerInvariant());
+        var hasUsers = options.HasOwnUser || services.GetRequiredService<IOptions<AuthenticationOptions>>().Value.Schemes.Any();
+        return hasUsers ? headers.Append(AttributeNames.User) : headers;
+    }
 
     /// <param name="context">The request.</param>
     /// <param name="attributes">Its attributes.</param>
@@ -104,9 +113,8 @@ internal sealed class RequestCheck(
     {
         HashSet<string> names = [AttributeNames.Ip, AttributeNames.Method, AttributeNames.Path, AttributeNames.Host, AttributeNames.Route];
         names.UnionWith(LoggedHeaders.NamesFor(rules));
-        names.UnionWith(_options.Headers.Select(header => header.ToLowerInvariant()));
+        names.UnionWith(NamesFromSettings(services, _options));
         names.UnionWith(parts.HasHubFilter ? ["hub", "hub-method", "connection"] : []);
-        names.UnionWith(EndpointUser.MayExist(services, _options) ? [AttributeNames.User] : []);
         return new(names, FixOf)
         {
             MayAdd = name => _options.HasAttributeCode || name == AttributeNames.User,

@@ -71,10 +71,9 @@ internal sealed class ServerComparison(IServiceProvider services, SetupLog log) 
     {
         var endpoints = services.GetService<EndpointDataSource>()?.Endpoints ?? [];
         var options = services.GetRequiredService<IOptions<ThrottleMiddlewareOptions>>().Value;
-        var headers = options.Headers.Select(header => header.ToLowerInvariant());
         var outline = EndpointOutlines.Of(endpoints, options) with
         {
-            Attributes = [.. EndpointUser.MayExist(services, options) ? headers.Append(AttributeNames.User) : headers],
+            Attributes = [.. RequestCheck.NamesFromSettings(services, options)],
             HasAttributeCode = options.HasAttributeCode,
         };
 
