@@ -53,7 +53,12 @@ internal sealed class ThrottleDirectory(IServiceProvider services, DirectorySetu
     private IGrainDirectory? FindDirectory(GrainType grainType)
     {
         var isOurs = GrainClasses.All.Select(services.GetRequiredService<GrainTypeResolver>().GetGrainType).Contains(grainType);
-        return isOurs ? services.GetKeyedService<IGrainDirectory>(ThrottleProviders.GrainDirectory) ?? setup.GetDistributed(services) : null;
+        if (!isOurs)
+        {
+            return null;
+        }
+
+        return services.GetKeyedService<IGrainDirectory>(ThrottleProviders.GrainDirectory) ?? setup.GetDistributed(services);
     }
 
     private bool IsPrivate() =>
