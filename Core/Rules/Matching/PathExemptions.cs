@@ -6,7 +6,7 @@ internal sealed class PathExemptions(IEnumerable<CompiledRule> rules)
     private readonly CompiledCondition[] _conditions =
         [.. rules.SelectMany(rule => rule.Exemptions).Where(condition => Spelling.IsPath(condition.Attribute))];
 
-    /// <summary>Returns the request without its claimed base, if any other path behind that base would be exempt; otherwise null.</summary>
+    /// <summary>Returns the request without its claimed base, if an arbitrary path behind that base is exempt; otherwise null.</summary>
     public Attributes? FindUnclaimed(in Attributes request)
     {
         if (_conditions.Length == 0 || request.Aliases is not [.., var (name, sent)] || request.Find(name) is not { } path)
