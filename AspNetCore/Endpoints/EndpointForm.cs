@@ -73,6 +73,14 @@ internal sealed partial class EndpointForm
     public string? FixedValueOf(string parameter) =>
         _pattern.RequiredValues.GetValueOrDefault(parameter) is string { Length: > 0 } value ? value : null;
 
+    /// <summary>Returns a request's values of the parameters that may have any, and that take one segment at most.</summary>
+    public IEnumerable<string?> FreeValuesOf(HttpRequest request) =>
+        from parameter in _pattern.Parameters
+        where !parameter.IsCatchAll && FixedValueOf(parameter.Name) is null
+        let normalize = Array.Find(_typed, form => form.Name == parameter.Name).Normalize
+        let value = request.RouteValues[parameter.Name] as string
+        select value is null || normalize is null ? value : normalize(value);
+
     /// <summary>Returns the request's path with one spelling of each typed value, with defaults, and without an unused value.</summary>
     public PathString PlainPathOf(HttpRequest request) => WithDefaults(IsPlain(request) ? request.Path : Respell(request, _typed));
 

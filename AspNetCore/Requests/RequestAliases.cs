@@ -37,7 +37,7 @@ internal static class RequestAliases
             return With(attributes, OtherSpellings.None, aliases);
         }
 
-        var claimedLength = path is null ? 0 : ClaimedBase.LengthOf(request);
+        var claimedLength = path is null || options.TrustsForwardedPrefix ? 0 : ClaimedBase.LengthOf(request);
         var spellings = path is null ? OtherSpellings.None : AddPaths(ref aliases, request, path, form, options.PathBases, claimedLength);
         for (var i = 0; i < options.Headers.Count; i++)
         {

@@ -6,6 +6,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 using Throttle.Core;
 using Throttle.Core.Rules;
+using Throttle.Core.Rules.Matching;
 
 namespace Throttle.AspNetCore.Requests;
 
@@ -16,6 +17,7 @@ internal sealed class RequestCheck(
     RulesInForce inForce,
     RegisteredParts parts,
     CoverageCheck coverage,
+    ForwardedPrefixCheck prefixes,
     SetupLog log)
 {
     // Tokens of services may lack a user beside those of people.
@@ -59,6 +61,11 @@ internal sealed class RequestCheck(
         if (!_knowsUsers && rules?.ReadAttributes.Contains(AttributeNames.User) != false)
         {
             CheckUser(context, attributes, rules is null ? log.Inform : log.Warn);
+        }
+
+        if (attributes.HasClaimedBase())
+        {
+            prefixes.Run(context, attributes, rules);
         }
 
         if (rules is not null)

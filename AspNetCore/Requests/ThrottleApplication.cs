@@ -49,6 +49,7 @@ public static class ThrottleApplication
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IPostConfigureOptions<ProblemDetailsOptions>, StatusPageFields>());
         services.TryAddSingleton<RulesInForce>();
         services.TryAddSingleton<CoverageCheck>();
+        services.TryAddSingleton<ForwardedPrefixCheck>();
         services.TryAddSingleton<ServerComparison>();
         services.TryAddSingleton<PageRules>();
         services.TryAddSingleton<DecisionLog>();

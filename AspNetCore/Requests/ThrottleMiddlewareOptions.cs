@@ -24,6 +24,12 @@ public sealed class ThrottleMiddlewareOptions
     /// </summary>
     public ProxyFields ProxyFields { get; set; }
 
+    /// <summary>
+    /// Whether keys, exemptions and overrides rely on a path base from <c>X-Forwarded-Prefix</c>; false by default. Choose true only if
+    /// your proxy replaces or removes that header in every request. Many proxies pass on the client's own.
+    /// </summary>
+    public bool TrustsForwardedPrefix { get; set; }
+
     /// <summary>Headers that become attributes under their names in lower case; none by default. Several values are joined by commas.</summary>
     public IList<string> Headers { get; } = [];
 

@@ -25,10 +25,15 @@ internal sealed class KeySpellings(KeyOverrides overrides, MonotonicClock clock)
             return normal;
         }
 
-        var written = normal.Rule.KeyOf(seen.Behind([.. request]), missing: "");
+        var written = WrittenKeyOf(normal.Rule, request, seen);
         if (written == normal.Key)
         {
             return normal;
+        }
+
+        if (ClaimedOverrides.HasAny(overrides, normal.Set, normal.Index, request, clock.Now))
+        {
+            return Choose(normal, request.WithoutClaimedBase(), seen);
         }
 
         var own = WithKey(normal, written);
@@ -51,6 +56,13 @@ internal sealed class KeySpellings(KeyOverrides overrides, MonotonicClock clock)
     /// <summary>Returns the same call for another key, with the limit of that key.</summary>
     public BucketCall WithKey(in BucketCall call, string key) =>
         new BucketCall(call.Set, call.Index, key, call.Permits).By(call.Caller).With(overrides, clock);
+
+    /// <summary>Returns the value of each part of a key.</summary>
+    public static string[] ValuesOf(Rule rule, string key) => rule.Key.Count < 2 ? [key] : [.. BucketKey.Split(key)];
+
+    /// <summary>Returns the key of a request as it is written. It has the parameters that the rule has seen.</summary>
+    public static string WrittenKeyOf(Rule rule, in Attributes request, in Attributes seen) =>
+        rule.KeyOf(seen.Behind([.. request]), missing: "");
 
     private static bool IsRespelled(Rule rule, in Attributes request, in Attributes seen)
     {
@@ -108,8 +120,6 @@ internal sealed class KeySpellings(KeyOverrides overrides, MonotonicClock clock)
         { Kind: KeyPatternKind.End } end => normal.StartsWith(written[..^end.Text.Length], StringComparison.Ordinal),
         _ => true,
     };
-
-    private static string[] ValuesOf(Rule rule, string key) => rule.Key.Count < 2 ? [key] : [.. BucketKey.Split(key)];
 
     /// <summary>Returns the key for an override of the rule or of a target that names the request's spelling, or null.</summary>
     private string? FindOverriddenKey(in BucketCall normal, string written)

@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using System.Collections.Immutable;
 using System.ComponentModel;
+using Throttle.Core.Limiters;
 using Throttle.Core.Rules.Matching;
 
 namespace Throttle.Core.Rules;
@@ -94,19 +95,37 @@ public sealed partial class RuleSet
             MatchReadings(bare, ref matches);
         }
 
-        var hasClaimedBase = attributes.Spellings.HasFlag(OtherSpellings.ClaimedBase);
-        if (hasClaimedBase && CompiledFor(attributes).Exemptions.FindUnclaimed(attributes) is { } unclaimed)
+        if (IsExemptByClaimedBase(attributes))
         {
-            Match(unclaimed, ref matches);
+            Match(attributes.WithoutClaimedBase(), ref matches);
         }
 
         matches.SortDistinct(start, matches.Count - start);
     }
 
+    /// <summary>Returns the result of <see cref="Match"/> as an array.</summary>
+    internal int[] MatchAll(in Attributes attributes)
+    {
+        var matches = new MatchBuffer(stackalloc int[16]);
+        Match(attributes, ref matches);
+        var indexes = matches.Items.ToArray();
+        matches.Dispose();
+        return indexes;
+    }
+
+    /// <summary>Whether the claimed base of a request alone would meet a <c>not</c> condition or an exception.</summary>
+    internal bool IsExemptByClaimedBase(in Attributes attributes) =>
+        attributes.HasClaimedBase() && CompiledFor(attributes).Exemptions.HoldForBaseOf(attributes);
+
     /// <summary>Whether a rule matches a request as it is written, and also without the parameters of its path.</summary>
     /// <remarks>If other requests are refused, having a rule is an exemption, which no other spelling may earn.</remarks>
     internal bool CoversEachReading(in Attributes attributes)
     {
+        if (attributes.HasClaimedBase() && IsUnlimited(attributes.WithOtherEnd()))
+        {
+            return CoversEachReading(attributes.WithoutClaimedBase());
+        }
+
         var matches = new MatchBuffer(stackalloc int[16]);
         MatchCounting(attributes, ref matches);
         var asWritten = matches.Count;
@@ -170,6 +189,13 @@ public sealed partial class RuleSet
         }
 
         return examined;
+    }
+
+    /// <summary>Whether rules match a request, and none of them has a limit.</summary>
+    private bool IsUnlimited(in Attributes attributes)
+    {
+        var indexes = MatchAll(attributes);
+        return indexes.Length > 0 && Array.TrueForAll(indexes, index => Rules[index].Limit is UnlimitedSpec);
     }
 
     private RuleView? ViewFor(int index, in Attributes attributes) =>

@@ -67,17 +67,17 @@ internal sealed class RuleView
         {
             var (name, value) = request[i];
             all.Add(request[i]);
-            Replace(all, name, NormalValueOf(name, value, request));
+            Replace(all, name, NormalValueOf(name, value, request), request);
         }
 
         foreach (var view in _paths)
         {
-            Replace(all, view.Attribute, view.Read(request, all));
+            Replace(all, view.Attribute, view.Read(request, all), request);
         }
 
         foreach (var condition in _methods)
         {
-            Replace(all, condition.Attribute, MatchingAliasOf(condition, request));
+            Replace(all, condition.Attribute, MatchingAliasOf(condition, request), request);
         }
 
         return request.WithValues([.. all]);
@@ -168,7 +168,7 @@ internal sealed class RuleView
         name == _plans?.By ? _plans.All.FirstOrDefault(plan => plan.Value == value) : null;
 
     /// <summary>A value that names a plan keeps its spelling. No other spelling earns an unlimited plan, which is an exemption.</summary>
-    private void Replace(List<(string Name, string Value)> all, string name, string? value)
+    private void Replace(List<(string Name, string Value)> all, string name, string? value, in Attributes request)
     {
         if (value is null)
         {
@@ -176,7 +176,9 @@ internal sealed class RuleView
         }
 
         var place = all.FindIndex(item => item.Name == name);
-        if (PlanNamedBy(name, all[place].Value) is null && PlanNamedBy(name, value) is not { Limit: UnlimitedSpec })
+        var namesPlan = PlanNamedBy(name, all[place].Value) is not null;
+        var keepsSpelling = namesPlan ? !request.IsOnlyClaimedBase(name) : PlanNamedBy(name, value) is { Limit: UnlimitedSpec };
+        if (!keepsSpelling)
         {
             all[place] = (name, value);
         }

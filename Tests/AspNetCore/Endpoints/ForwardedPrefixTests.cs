@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.HttpOverrides;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Throttle.AspNetCore.Requests;
 using Throttle.Core.Limiters;
@@ -40,13 +41,88 @@ public sealed class ForwardedPrefixTests
         }
     }
 
-    [Fact]
-    public async Task Exemption_ByThePrefixUnderExactSpellings_Holds()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Exemption_ByThePrefixUnderExactSpellingsOrTrust_Holds(bool isExact)
     {
         var rule = Twice("path", "") with { Match = [Condition.Not("path", "/internal/**")] };
-        await using var app = await StartBehindProxyAsync([rule], options => options.ExactSpellings = true);
+        await using var app = await StartBehindProxyAsync([rule], isExact ? options => options.ExactSpellings = true : Trust);
 
         Assert.Equal(Exempt, await app.StatusesAsync(3, "/login", Header, "/internal"));
+        Assert.Equal(Limited, await app.StatusesAsync(3, "/login", Header, "/shop"));
+    }
+
+    [Theory]
+    [InlineData("/static/*", "/static", "/login", Limited)]
+    [InlineData("/static*", "/static", "/login", Limited)]
+    [InlineData("/static/*", "/static/x", "/v1/login", Limited)]
+    [InlineData("/health", "/health", "/", Limited)]
+    [InlineData("/shop/login", "/shop", "/login", Exempt)]
+    [InlineData("/shop/t/*", "/shop", "/t/acme/x", Exempt)]
+    [InlineData("/v1/t/*", "/shop", "/t/acme/x", Exempt)]
+    public async Task Override_ThatThePrefixAloneWouldEarn_DoesNotHold(string key, string prefix, string path, string statuses)
+    {
+        foreach (var limit in (LimiterSpec[])[new UnlimitedSpec(), LimitBy.SlidingLog("more", 9, "1h").Limit])
+        {
+            await using var app = await StartBehindProxyAsync([Twice("path", "/**", "ip", "path")]);
+            await app.Rules.SetOverrideAsync(new("twice", $"127.0.0.1|{key}", limit, EditNote.Program));
+
+            Assert.Equal(statuses, await app.StatusesAsync(3, path, Header, prefix));
+        }
+    }
+
+    [Fact]
+    public async Task Block_OfEverythingBehindThePrefix_Holds()
+    {
+        await using var app = await StartBehindProxyAsync([Twice("path", "/**", "path")]);
+        await app.Rules.SetOverrideAsync(new("twice", "/shop/*", new BlockSpec(), EditNote.Program));
+
+        Assert.Equal("429", await app.StatusesAsync(1, "/login", Header, "/shop"));
+    }
+
+    [Theory]
+    [InlineData("/health", "/health", "/", Limited)]
+    [InlineData("/shop/login", "/shop", "/login", Exempt)]
+    public async Task Plan_ThatThePrefixAloneWouldEarn_DoesNotHold(string planned, string prefix, string path, string statuses)
+    {
+        var plans = new Plans("path", [new(planned, LimitBy.SlidingLog("more", 9, "1h").Limit)]);
+        await using var app = await StartBehindProxyAsync([Twice("path", "/**") with { Plans = plans }]);
+
+        Assert.Equal(statuses, await app.StatusesAsync(3, path, Header, prefix));
+    }
+
+    [Theory]
+    [InlineData("/static/**", false, "429 429 429")]
+    [InlineData("/static/login", false, Exempt)]
+    [InlineData("/static/**", true, Limited)]
+    public async Task RefusalOfUnmatchedRequests_UnderAPrefix_EndsOnlyForALimitOrANamedPath(string pattern, bool limits, string statuses)
+    {
+        var rule = Twice("path", pattern);
+        var section = new ConfigurationManager
+        {
+            ["Unmatched"] = "refuse",
+            ["Rules:0:id"] = "other",
+            ["Rules:0:match:path"] = "/other",
+            ["Rules:0:limit:algorithm"] = "unlimited",
+        };
+        await using var app = await StartAsync(
+            limits ? rule : rule with { Limit = new UnlimitedSpec() }, Build, addServices: services => services.AddThrottle(section));
+
+        Assert.Equal(statuses, await app.StatusesAsync(3, "/login", Header, "/static"));
+    }
+
+    [Theory]
+    [InlineData("/{tenant}/**", "tenant")]
+    [InlineData("/**", "path")]
+    public async Task Prefix_ThatIsTrusted_HasItsOwnBuckets(string pattern, string attribute)
+    {
+        await using var app = await StartBehindProxyAsync([Twice("path", pattern, attribute)], Trust);
+
+        Assert.Equal("200", await app.StatusesAsync(1, "/v1/login", Header, "/acme"));
+        Assert.Equal("200 429", await app.StatusesAsync(2, "/login", Header, "/acme"));
+        Assert.Equal(Limited, await app.StatusesAsync(3, "/login", Header, "/beta"));
+        Assert.Empty(app.Log.Lines);
     }
 
     [Theory]
@@ -78,19 +154,62 @@ public sealed class ForwardedPrefixTests
         Assert.Equal(Limited, await app.StatusesAsync(3, "/login", Header, "/shop"));
     }
 
+    [Theory]
+    [InlineData("/{tenant}/**", "/login", "/beta", "takes {tenant} from the path behind the base")]
+    [InlineData("/{tenant}/**", "/Home/Privacy", "/beta", "takes {tenant} from the path behind the base")]
+    [InlineData("/{tenant}/**", "/login", "/acme", null)]
+    [InlineData("/t/{tenant}/**", "/t/one/x", "/beta", null)]
+    [InlineData("/**/{tenant}/x", "/t/one/x", "/beta", null)]
+    [InlineData("/{area}/{tenant}/**/x", "/t/one/x", "/beta", null)]
+    public async Task Parameter_ThatMayBeMeantForThePrefix_IsNamedAtASecondPrefix(string pattern, string path, string second, string? warning)
+    {
+        await using var app = await StartBehindProxyAsync([Twice("path", pattern, "tenant")]);
+
+        await app.StatusesAsync(1, path, Header, "/acme");
+        await app.StatusesAsync(2, path, Header, second);
+
+        app.AssertLogged(warning);
+    }
+
+    [Theory]
+    [InlineData("/internal/**", "An exemption for all paths behind the base")]
+    [InlineData("/internal/login", null)]
+    public async Task Exemption_ThatThePrefixDoesNotEarn_IsNamed(string exempt, string? warning)
+    {
+        await using var app = await StartBehindProxyAsync([Twice("path", "") with { Match = [Condition.Not("path", exempt)] }]);
+
+        await app.StatusesAsync(2, "/login", Header, "/internal");
+
+        app.AssertLogged(warning);
+    }
+
+    [Theory]
+    [InlineData("/**", "/shop/*", "An override of the rule 'twice' for all paths behind the base")]
+    [InlineData("/**", "/shop/login", null)]
+    [InlineData("/shop/**", "/shop/*", null)]
+    public async Task Override_ThatThePrefixDoesNotEarn_IsNamed(string pattern, string key, string? warning)
+    {
+        await using var app = await StartBehindProxyAsync([Twice("path", pattern, "path")]);
+        await app.Rules.SetOverrideAsync(new("twice", key, new UnlimitedSpec(), EditNote.Program));
+
+        Assert.Equal(warning is null ? Exempt : Limited, await app.StatusesAsync(3, "/login", Header, "/shop"));
+
+        app.AssertLogged(warning);
+    }
+
+    private static void Trust(ThrottleMiddlewareOptions options) => options.TrustsForwardedPrefix = true;
+
     private static async Task<TemplateApp> StartBehindProxyAsync(Rule[] rules, Action<ThrottleMiddlewareOptions>? configure = null)
     {
-        IRules? inForce = null;
         var app = await StartAsync(rules[0], Build, configure);
-        await inForce!.ReplaceAsync(rules);
+        await app.Rules.ReplaceAsync(rules);
         return app;
+    }
 
-        void Build(WebApplication web)
-        {
-            inForce = web.Services.GetRequiredService<IRules>();
-            web.UseForwardedHeaders(new() { ForwardedHeaders = ForwardedHeaders.All }).UsePathBase("/v1");
-            web.MapGet("/login", () => "in");
-            web.MapGet("/t/{tenant}/x", () => "in");
-        }
+    private static void Build(WebApplication app)
+    {
+        app.UseForwardedHeaders(new() { ForwardedHeaders = ForwardedHeaders.All }).UsePathBase("/v1");
+        app.MapGet("/login", () => "in");
+        app.MapGet("/t/{tenant}/x", () => "in");
     }
 }

@@ -49,7 +49,7 @@ public sealed class SetupWarningTests
 
         await app.StatusesAsync(3, "/", "X-Forwarded-For", "198.51.100.1, 192.0.2.1");
 
-        AssertLogged(app, warning);
+        app.AssertLogged(warning);
     }
 
     [Theory]
@@ -78,7 +78,7 @@ public sealed class SetupWarningTests
 
         await app.StatusesAsync(101, "/api/values");
 
-        AssertLogged(app, warning);
+        app.AssertLogged(warning);
     }
 
     [Theory]
@@ -98,7 +98,7 @@ public sealed class SetupWarningTests
 
         await app.StatusesAsync(101, "/");
 
-        AssertLogged(app, warning);
+        app.AssertLogged(warning);
     }
 
     [Fact]
@@ -108,9 +108,9 @@ public sealed class SetupWarningTests
         await using var app = await StartAsync(rule, app => app.MapGet("/named", () => "in").RequireThrottle("named"));
 
         await app.AskAsync("/");
-        AssertLogged(app, null);
+        app.AssertLogged(null);
         await app.AskAsync("/named");
-        AssertLogged(app, "The rule 'named' counts these requests together");
+        app.AssertLogged("The rule 'named' counts these requests together");
     }
 
     [Fact]
@@ -137,9 +137,9 @@ public sealed class SetupWarningTests
         await using var app = await StartAsync(rule);
 
         await app.AskAsync("/Orders/Details/7");
-        AssertLogged(app, null);
+        app.AssertLogged(null);
         await app.AskAsync("/Orders/Details?id=7");
-        AssertLogged(app, "they lack the attribute 'id'");
+        app.AssertLogged("they lack the attribute 'id'");
     }
 
     [Fact]
@@ -151,7 +151,7 @@ public sealed class SetupWarningTests
         await rules!.ReplaceAsync([Twice("path", "/Home/Index")]);
         await app.StatusesAsync(2, "/");
 
-        AssertLogged(app, "but not '/Home' or '/'");
+        app.AssertLogged("but not '/Home' or '/'");
     }
 
     [Fact]
@@ -182,7 +182,7 @@ public sealed class SetupWarningTests
     {
         await using var app = await StartAsync(Twice(attribute, pattern));
 
-        AssertLogged(app, warning);
+        app.AssertLogged(warning);
     }
 
     [Theory]
@@ -199,7 +199,7 @@ public sealed class SetupWarningTests
             },
             addServices: services => _ = hasLimiter ? services.AddRateLimiter(_ => { }) : null);
 
-        AssertLogged(app, warning);
+        app.AssertLogged(warning);
     }
 
     [Theory]
@@ -213,7 +213,7 @@ public sealed class SetupWarningTests
 
         await app.AskAsync("/");
 
-        AssertLogged(app, warning);
+        app.AssertLogged(warning);
     }
 
     [Theory]
@@ -226,12 +226,6 @@ public sealed class SetupWarningTests
 
         await app.StatusesAsync(2, path);
 
-        AssertLogged(app, $"UseThrottle runs before {method}, so rules miss other paths");
-    }
-
-    private static void AssertLogged(TemplateApp app, string? warning)
-    {
-        Assert.True(app.Log.Lines.Count == (warning is null ? 0 : 1), string.Join('\n', app.Log.Lines));
-        Assert.All(app.Log.Lines, line => Assert.Contains(warning!, line, StringComparison.Ordinal));
+        app.AssertLogged($"UseThrottle runs before {method}, so rules miss other paths");
     }
 }

@@ -54,6 +54,13 @@ internal static class SiteApp
         return string.Join(' ', statuses);
     }
 
+    /// <summary>Asserts that the log has one warning with this text, or none for null.</summary>
+    public static void AssertLogged(this TemplateApp app, string? warning)
+    {
+        Assert.True(app.Log.Lines.Count == (warning is null ? 0 : 1), string.Join('\n', app.Log.Lines));
+        Assert.All(app.Log.Lines, line => Assert.Contains(warning!, line, StringComparison.Ordinal));
+    }
+
     private sealed class Controllers : IApplicationFeatureProvider<ControllerFeature>
     {
         public void PopulateFeature(IEnumerable<ApplicationPart> parts, ControllerFeature feature) =>

@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Throttle.Core;
+using Throttle.Core.Rules;
 using Throttle.Core.Time;
 
 namespace Throttle.Tests.AspNetCore.Templates;
@@ -15,6 +16,8 @@ internal sealed class TemplateApp(WebApplication app, LoggedWarnings log) : IAsy
     public Uri Address => new(app.Urls.Single());
 
     public IThrottle Throttle => app.Services.GetRequiredService<IThrottle>();
+
+    public IRules Rules => app.Services.GetRequiredService<IRules>();
 
     public HttpClient Client => field ??= new(new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false }) { BaseAddress = Address };
 
