@@ -106,7 +106,7 @@ internal static class RequestAliases
         var spellings = mayHaveParameters ? OtherSpellings.Parameters : OtherSpellings.None;
         var plain = form?.PlainPathOf(request) ?? request.Path;
         var longPath = form?.FindLongPath(request);
-        if (plain.Value == path && longPath is null && !HasBases(request, bases))
+        if (plain.Value == path && longPath is null && !mayHaveParameters && !HasBases(request, bases))
         {
             return spellings;
         }

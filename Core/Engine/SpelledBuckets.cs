@@ -11,12 +11,12 @@ internal sealed class SpelledBuckets(IBuckets buckets, RequestMatcher matcher, T
     /// <summary>Whether the request asks for permits, so that it should go where it can get them.</summary>
     public bool NeedsPermits { get; init; }
 
-    /// <summary>Returns the call with its final key.</summary>
-    public async Task<Answer<BucketCall>> ChooseAsync(BucketCall open)
+    /// <summary>Returns the call with its final key, or the calls to both buckets.</summary>
+    public async Task<Answer<BucketCall[]>> ChooseAsync(BucketCall open)
     {
         if (open.WrittenKey is not { } written)
         {
-            return new(open);
+            return new([open]);
         }
 
         var shared = open with { WrittenKey = null };
@@ -25,25 +25,34 @@ internal sealed class SpelledBuckets(IBuckets buckets, RequestMatcher matcher, T
         if (!isUsed.IsAnswered)
         {
             var mayShare = !isUsed.IsStale && await MayShareAfterFailureAsync(shared).ConfigureAwait(false);
-            return mayShare ? new(shared) : isUsed.Without<BucketCall>();
+            return mayShare ? new([shared]) : isUsed.Without<BucketCall[]>();
         }
 
         if (!isUsed.Value)
         {
-            return new(shared);
+            return new([shared]);
         }
 
-        if (await FindPayerAsync(own, shared).ConfigureAwait(false) is { } payer)
+        var mayBeSeeded = !buckets.HaveOlderOwner && SeededKeys.MayInclude(own, shared.Key, request.Attributes);
+        var payers = await FindPayersAsync([own, shared], findsAll: mayBeSeeded).ConfigureAwait(false);
+        if (payers is not { IsAnswered: true, Value: [] })
         {
-            return payer;
+            return payers;
         }
 
-        var needsSharedBalance = NeedsPermits && await NeedsBalanceOfAsync(shared, own).ConfigureAwait(false);
-        return new(needsSharedBalance ? shared : own);
+        if (NeedsPermits && await NeedsBalanceOfAsync(shared, own).ConfigureAwait(false))
+        {
+            return new([shared]);
+        }
+
+        var countsInBoth = mayBeSeeded && !await MaySpendBalanceAsync(own).ConfigureAwait(false);
+        return countsInBoth ? new([own, shared]) : new([own]);
     }
 
     private static bool MayHaveBalance(BucketCall call) =>
         call.Set.ChainOf(call.Index).Any(index => call.Set.Rules[index].AllLimits.Any(limit => limit is CreditsSpec));
+
+    private static bool HasBalance(Standing? standing) => standing is { IsUsed: true, Balance: not null };
 
     private static bool HasCredits(Standing? standing) => standing is { IsUsed: true, Balance: > 0 };
 
@@ -65,31 +74,56 @@ internal sealed class SpelledBuckets(IBuckets buckets, RequestMatcher matcher, T
         return isUsed.Value;
     }
 
-    /// <summary>Returns the call whose bucket knows the request's id, or the failure to ask; null if there is no such bucket.</summary>
-    private async Task<Answer<BucketCall>?> FindPayerAsync(BucketCall own, BucketCall shared)
+    /// <summary>Returns the first call whose bucket knows the request's id, or all such calls, or the failure to ask.</summary>
+    private async Task<Answer<BucketCall[]>> FindPayersAsync(BucketCall[] calls, bool findsAll)
     {
         if (request.Id is not { } id)
         {
-            return null;
+            return new([]);
         }
 
         var receipt = id.IsOfRefund ? RequestNote.ReceiptId("refund", id.Text) : default;
         var find = new FindRequestOp(RequestNote.IdOf(id.Text), receipt);
-        foreach (var call in new[] { own, shared })
+        var payers = new List<BucketCall>();
+        foreach (var call in calls.TakeWhile(_ => findsAll || payers.Count == 0))
         {
             var isKnown = await AnyAsync(call, find, IsKnown).ConfigureAwait(false);
             if (!isKnown.IsAnswered)
             {
-                return isKnown.Without<BucketCall>();
+                return isKnown.Without<BucketCall[]>();
             }
 
             if (isKnown.Value)
             {
-                return new(call);
+                payers.Add(call);
             }
         }
 
-        return null;
+        return new([.. payers]);
+    }
+
+    /// <summary>A request that counts in two buckets must not spend two balances, nor be refused although its own has credits.</summary>
+    private async Task<bool> MaySpendBalanceAsync(BucketCall own)
+    {
+        if (!MayHaveBalance(own))
+        {
+            return false;
+        }
+
+        // A settlement may charge the balance later.
+        if (request.Id is not null)
+        {
+            return true;
+        }
+
+        var hasBalance = await AnyAsync(own, new StandingOp(), HasBalance).ConfigureAwait(false);
+        if (hasBalance is not { IsAnswered: true, Value: false })
+        {
+            return true;
+        }
+
+        var level = await buckets.RunAsync(own, new PeekOp(own.Permits), cancellationToken).ConfigureAwait(false);
+        return level is not { IsAnswered: true, Value.IsAllowed: true };
     }
 
     /// <summary>A spent bucket of the request's spelling must not keep a customer from the credits under the shared key.</summary>

@@ -201,7 +201,7 @@ public sealed partial class ThrottleEngine
         // Rules can share a target.
         return
         [
-            .. from same in parts.GroupBy(part => part.Call.Index)
+            .. from same in parts.GroupBy(part => part.Call.Bucket)
                let part = same.First()
                let payer = new RefundPayers(request, part.Call, _rules.Overrides, _clock.Now).Find(part.Op)
                where part.Call.Rule.Limit is not ConcurrencySpec || payer is not (RefundPayer.Present or RefundPayer.Nobody)

@@ -9,7 +9,7 @@ namespace Throttle.Core.Engine;
 /// </summary>
 /// <remarks>
 /// All spellings share a normal key. But versions up to 0.4.0 have stored balances and quotas under written keys, and a caller can name
-/// such a key. A new spelling begins no such bucket, so a client gains nothing by it.
+/// such a key. A new spelling begins no such bucket, so a client gains nothing by it; see also <see cref="SeededKeys"/>.
 /// </remarks>
 internal sealed class WrittenKeys(IRules rules, IBuckets buckets, RequestMatcher matcher)
 {
@@ -47,7 +47,7 @@ internal sealed class WrittenKeys(IRules rules, IBuckets buckets, RequestMatcher
     public ValueTask<ChosenCalls> MatchEarlierAsync(in ThrottleRequest request, bool isFree, CancellationToken cancellationToken) =>
         MatchAsync(request, isFree, needsPermits: false, cancellationToken);
 
-    private static ChosenCalls Collect(BucketCall[] calls, Answer<BucketCall>[] answers)
+    private static ChosenCalls Collect(BucketCall[] calls, Answer<BucketCall[]>[] answers)
     {
         var known = new List<BucketCall>();
         var failed = new List<BucketCall>();
@@ -56,7 +56,7 @@ internal sealed class WrittenKeys(IRules rules, IBuckets buckets, RequestMatcher
         {
             if (answer.IsAnswered)
             {
-                known.Add(answer.Value);
+                known.AddRange(answer.Value!);
             }
             else
             {

@@ -224,6 +224,78 @@ public abstract partial class EngineContract
         Assert.False((await engine.Throttle.AcquireAsync(Spelled("path", "/other;.php"))).IsAllowed);
     }
 
+    [Fact]
+    public async Task Alias_WhoseWrittenKeyIsInUse_CountsRepeatsAndRefundsInBothBuckets()
+    {
+        await using var engine = await StartAsync(LimitBy.SlidingLog("api", 3, "1d", "path"));
+        await engine.Throttle.AcquireAsync([("path", "/orders/007")]);
+        var request = WithAlias("/orders/007") with { Id = new("job") };
+
+        var first = await engine.Throttle.AcquireAsync(request);
+        await engine.Throttle.AcquireAsync(request);
+        Assert.Equal(("/orders/007", 1), (first.Key, first.Remaining));
+        Assert.Equal((1, 2), await LeftAtBothAsync(engine, "api"));
+
+        await engine.Throttle.ReturnAsync(request);
+        await engine.Throttle.ReturnAsync(request);
+        Assert.Equal((2, 3), await LeftAtBothAsync(engine, "api"));
+    }
+
+    [Fact]
+    public async Task Alias_WhoseSharedBucketIsSpent_IsRefusedAndPaysNothing()
+    {
+        await using var engine = await StartAsync(LimitBy.SlidingLog("api", 3, "1d", "path"));
+        await engine.Throttle.AcquireAsync([("path", "/orders/007")]);
+        await engine.Throttle.AcquireAsync(WithAlias("/orders/07") with { Cost = 3 });
+
+        Assert.False((await engine.Throttle.PeekAsync(WithAlias("/orders/007"))).IsAllowed);
+        Assert.False((await engine.Throttle.AcquireAsync(WithAlias("/orders/007"))).IsAllowed);
+        Assert.False((await engine.Throttle.ReserveEachAsync([WithAlias("/orders/007")]))[0].IsAllowed);
+        Assert.Equal((2, 0), await LeftAtBothAsync(engine, "api"));
+    }
+
+    [Theory]
+    [InlineData(0, 5, 2, 10)]
+    [InlineData(2, 5, 3, 10)]
+    [InlineData(2, 0, 0, 8)]
+    public async Task Alias_UnderAWallet_SpendsOneBalance(int quota, long credited, long ownLeft, long sharedLeft)
+    {
+        var wallet = LimitBy.Credits("wallet", 100, 0, "path");
+        Rule[] rules = quota == 0 ? [wallet] : [LimitBy.SlidingLog("api", quota, "1d", "path") with { Overflow = "wallet" }, wallet];
+        await using var engine = await StartAsync(rules);
+        await engine.Throttle.AcquireAsync([("path", "/orders/007")]);
+        await CreditAsync(engine, "wallet", "/orders/7", 10, "order-1");
+        if (credited > 0)
+        {
+            await CreditAsync(engine, "wallet", "/orders/007", credited, "order-2");
+        }
+
+        for (var i = 0; i < (credited > 0 ? 3 : 4); i++)
+        {
+            Assert.True((await engine.Throttle.AcquireAsync(WithAlias("/orders/007"))).IsAllowed);
+        }
+
+        Assert.Equal((ownLeft, sharedLeft), await LeftAtBothAsync(engine, "wallet"));
+    }
+
+    [Fact]
+    public async Task Alias_WithOnlyAFixedBase_StaysOnItsWrittenKey()
+    {
+        await using var engine = await StartAsync(LimitBy.SlidingLog("api", 3, "1d", "path"));
+        await engine.Throttle.AcquireAsync([("path", "/a")]);
+        var attributes = new Attributes("path", "/a").WithSpellings(OtherSpellings.FixedBase, [("path", "/shop/a"), ("path", "/a")]);
+
+        await engine.Throttle.AcquireAsync(attributes);
+
+        Assert.Equal((1, 3), (await LeftAtAsync(engine, "api", "/a"), await LeftAtAsync(engine, "api", "/shop/a")));
+    }
+
+    private static ThrottleRequest WithAlias(string path) =>
+        new(new Attributes("path", path).WithSpellings(OtherSpellings.None, [("path", "/orders/7")]));
+
+    private static async Task<(long Own, long Shared)> LeftAtBothAsync(EngineHarness engine, string rule) =>
+        (await LeftAtAsync(engine, rule, "/orders/007"), await LeftAtAsync(engine, rule, "/orders/7"));
+
     private static ThrottleRequest Spelled(string name, string value) => new(new Attributes(name, value).WithSpellings(OtherSpellings.All));
 
     private static (string Key, bool IsAllowed) KeyAndOutcome(Decision decision) => (decision.Key, decision.IsAllowed);
