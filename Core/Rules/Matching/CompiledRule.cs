@@ -14,13 +14,11 @@ internal sealed class CompiledRule
     private readonly bool _isPlain;
 
     // The demands on the parameters of the path, which only the view knows. Most rules have none.
-    private readonly CompiledRule? _ofParameters;
-    private readonly RuleView? _view;
+    private readonly ParameterDemands? _ofParameters;
 
     public CompiledRule(Rule rule, RuleView? view, IgnoredSpelling ignored)
     {
         _rule = rule;
-        _view = view;
         var parameters = view?.Parameters ?? [];
         var ofParameters = rule.Match.ToLookup(
             condition => condition.Kind is ConditionKind.Matches or ConditionKind.Not && parameters.Contains(condition.Attribute));
@@ -30,7 +28,7 @@ internal sealed class CompiledRule
         var present = own.Where(condition => condition.Kind == ConditionKind.Present).Select(condition => condition.Attribute);
         var counted = rule.Key.Select(part => part.Attribute).Concat((rule.Cost.Terms ?? []).Select(term => term.Attribute));
         Needed = [.. present.Concat(counted.Except(parameters, StringComparer.Ordinal)).Distinct(StringComparer.Ordinal)];
-        _ofParameters = parameters.Length == 0 ? null : new(rule with { Match = [.. ofParameters[true]] }, view: null, ignored);
+        _ofParameters = parameters.Length == 0 ? null : new(rule with { Match = [.. ofParameters[true]] }, view!, ignored);
         _isPlain = CanMatch && _exclusions.Length == 0 && _ofParameters is null;
         CostsOne = rule.Cost == Cost.One;
     }
@@ -136,7 +134,7 @@ internal sealed class CompiledRule
             }
         }
 
-        return _ofParameters?.FindObstacle(_view!.Of(attributes));
+        return _ofParameters?.FindObstacle(attributes);
     }
 
     private static CompiledCondition[] Compile(IEnumerable<Condition> conditions, ConditionKind kind, IgnoredSpelling ignored) =>
@@ -145,7 +143,7 @@ internal sealed class CompiledRule
     /// <summary>A method of its own keeps the view's attributes off the stack of plain rules.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
     private bool MeetsOtherDemands(in Attributes attributes) =>
-        CanMatch && !IsExcluded(attributes) && _ofParameters?.IsMatch(_view!.Of(attributes)) != false;
+        CanMatch && !IsExcluded(attributes) && _ofParameters?.AreMet(attributes) != false;
 
     private bool IsExcluded(in Attributes attributes)
     {

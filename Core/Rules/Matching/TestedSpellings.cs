@@ -34,6 +34,13 @@ internal sealed class TestedSpellings
             _ofPatterns |= OfText(text);
         }
 
+        var parameters = RuleView.ParametersOf(conditions).ToHashSet(StringComparer.Ordinal);
+        var ofParameters = conditions.Where(condition => parameters.Contains(condition.Attribute));
+        foreach (var pattern in ofParameters.SelectMany(condition => condition.Patterns))
+        {
+            _ofPatterns |= OfText(pattern) & OtherSpellings.PathCase;
+        }
+
         _folders = folders.ToFrozenSet(StringComparer.Ordinal);
     }
 

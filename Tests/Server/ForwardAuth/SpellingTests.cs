@@ -21,6 +21,7 @@ public sealed class SpellingTests
           - { id: trials, match: { path: /trial, authorization: "Bearer trial-*" }, limit: *two }
           - { id: files, match: { path: /files/** }, key: [path], limit: *two }
           - { id: writes, match: { method: PUT }, key: [path], limit: *two }
+          - { id: old, match: { path: "/v/{version}/**", version: V1 }, limit: *two }
           - { id: jobs, key: [customer], limit: *two }
         """;
 
@@ -36,6 +37,7 @@ public sealed class SpellingTests
     [InlineData("GET /files/a/", "GET /files/a")]
     [InlineData("PUT /a;1/", "PUT /a")]
     [InlineData("GET /T/acme;1/x", "GET /t/acme/y")]
+    [InlineData("GET /v/v1/x", "GET /v/V1/x")]
     [InlineData("GET /t/acme", "GET /t/acme/y", "rule=tenants")]
     [InlineData("POST /Login/", "POST /login", "rule=login")]
     [InlineData("POST /Login/", "POST /login", "spellings=exact&path-case=ignore&last-slash=ignore")]

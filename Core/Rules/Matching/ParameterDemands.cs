@@ -1,0 +1,56 @@
+using Throttle.Core.Limiters;
+
+namespace Throttle.Core.Rules.Matching;
+
+/// <summary>The demands of a rule on the parameters of its path.</summary>
+/// <remarks>If the case of the path is ignored, a limit applies to a parameter in any case. An exemption needs the exact one.</remarks>
+internal sealed class ParameterDemands
+{
+    private readonly RuleView _view;
+    private readonly CompiledRule _exact;
+
+    // The conditions that match in any case, and the rule without them. Most rules have none.
+    private readonly CompiledCondition[] _folded;
+    private readonly CompiledRule _rest;
+
+    /// <param name="rule">The rule, with only its conditions on parameters.</param>
+    /// <param name="view">Its view, which knows the parameters.</param>
+    /// <param name="ignored">The differences in spelling that its patterns ignore.</param>
+    public ParameterDemands(Rule rule, RuleView view, IgnoredSpelling ignored)
+    {
+        var isExemption = rule.InsteadOf.Count > 0 || rule.Limit is UnlimitedSpec;
+        var ignoresCase = ignored.HasFlag(IgnoredSpelling.PathCase) && !isExemption;
+        var inAnyCase = rule.Match.ToLookup(condition => ignoresCase && condition.Kind == ConditionKind.Matches);
+        _view = view;
+        _exact = new(rule, view: null, ignored);
+        _folded = [.. inAnyCase[true].Select(Fold)];
+        _rest = _folded.Length == 0 ? _exact : new(rule with { Match = [.. inAnyCase[false]] }, view: null, ignored);
+    }
+
+    public bool AreMet(in Attributes request)
+    {
+        var seen = _view.Of(request);
+        if (_exact.IsMatch(seen))
+        {
+            return true;
+        }
+
+        foreach (var condition in _folded)
+        {
+            // An attribute of the request is no part of its path, so its case counts.
+            var isOfPath = request.Find(condition.Attribute) is null;
+            if (!isOfPath || seen.Find(condition.Attribute) is not { } value || !condition.IsMatch(Spelling.Fold(value)))
+            {
+                return false;
+            }
+        }
+
+        return _folded.Length > 0 && _rest.IsMatch(seen);
+    }
+
+    /// <summary>See <see cref="CompiledRule.FindObstacle"/>.</summary>
+    public string? FindObstacle(in Attributes request) => AreMet(request) ? null : _exact.FindObstacle(_view.Of(request));
+
+    private static CompiledCondition Fold(Condition condition) =>
+        new(condition with { Patterns = [.. condition.Patterns.Select(Spelling.Fold)] });
+}
