@@ -31,13 +31,16 @@ internal static class EndpointPaths
     private static HandlerPath Of(RouteEndpoint endpoint, EndpointForm form, List<RoutePatternPathSegment> segments)
     {
         var parameters = segments.SelectMany(segment => segment.Parts).OfType<RoutePatternParameterPart>();
-        var free = parameters.Count(parameter => form.FixedValueOf(parameter.Name) is null);
+
+        // A version chooses a handler, so a path without it may have the same version.
+        var free = parameters.Where(parameter => form.FixedValueOf(parameter.Name) is null && !ApiVersions.IsIn(parameter)).ToList();
         var pattern = Write(parameter => parameter.IsCatchAll ? "**" : $"{{{parameter.Name}}}");
         var example = Write(_ => "~");
         var methods = endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()?.HttpMethods ?? [];
-        var readsQuery = endpoint.Metadata.GetMetadata<ControllerActionDescriptor>() is { AttributeRouteInfo: null };
-        string[] routes = form.Route is null ? [] : [form.Route, form.Pattern!];
-        return new(endpoint.DisplayName ?? "", pattern, example, free, methods, readsQuery, [.. routes.Distinct(StringComparer.Ordinal)]);
+        var isConventional = endpoint.Metadata.GetMetadata<ControllerActionDescriptor>() is { AttributeRouteInfo: null };
+        var readsQuery = isConventional || free.TrueForAll(parameter => HandlerParameters.MayQuery(endpoint, parameter.Name));
+        string[] routes = form.Route is null ? [] : [.. new[] { form.Route, form.Pattern! }.Distinct(StringComparer.Ordinal)];
+        return new(endpoint.DisplayName ?? "", pattern, example, free.Count, methods, readsQuery, routes);
 
         string Write(Func<RoutePatternParameterPart, string> ofValue) =>
             "/" + string.Join('/', segments.Select(segment => string.Concat(segment.Parts.Select(part => TextOf(part, ofValue)))));

@@ -3,6 +3,7 @@ using System.Reflection;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Metadata;
 using Microsoft.AspNetCore.Mvc.Abstractions;
+using Microsoft.AspNetCore.Mvc.ModelBinding;
 using Microsoft.AspNetCore.Mvc.RazorPages;
 
 namespace Throttle.AspNetCore.Endpoints;
@@ -11,28 +12,42 @@ namespace Throttle.AspNetCore.Endpoints;
 internal static class HandlerParameters
 {
     /// <summary>Returns the type to which a route value is bound; null if the handler has no such parameter or property.</summary>
-    public static Type? TypeOf(Endpoint endpoint, string name)
+    public static Type? TypeOf(Endpoint endpoint, string name) => Find(endpoint, name)?.Type;
+
+    /// <summary>Whether the handler takes a route value from the query, if the path lacks it.</summary>
+    public static bool MayQuery(Endpoint endpoint, string name) => Find(endpoint, name)?.HasAnySource == true;
+
+    private static BoundValue? Find(Endpoint endpoint, string name)
     {
         var all = endpoint.Metadata.GetMetadata<ActionDescriptor>() is { } action ? OfAction(action) : OfDelegate(endpoint);
-        return all.FirstOrDefault(bound => name.Equals(bound.Name, StringComparison.OrdinalIgnoreCase)).Type;
+        return all.FirstOrDefault(bound => name.Equals(bound.Name, StringComparison.OrdinalIgnoreCase));
     }
 
-    private static IEnumerable<(string? Name, Type? Type)> OfDelegate(Endpoint endpoint) =>
+    private static IEnumerable<BoundValue> OfDelegate(Endpoint endpoint) =>
         from bound in endpoint.Metadata.GetOrderedMetadata<IParameterBindingMetadata>()
         let fromRoute = bound.ParameterInfo.GetCustomAttributes(inherit: true).OfType<IFromRouteMetadata>().FirstOrDefault()
-        select ((string?)(fromRoute?.Name ?? bound.Name), (Type?)bound.ParameterInfo.ParameterType);
+        select new BoundValue(fromRoute?.Name ?? bound.Name, bound.ParameterInfo.ParameterType, HasAnySource: false);
 
-    private static IEnumerable<(string? Name, Type? Type)> OfAction(ActionDescriptor action)
+    private static IEnumerable<BoundValue> OfAction(ActionDescriptor action)
     {
         var ofPage = (action as CompiledPageActionDescriptor)?.HandlerMethods.SelectMany(handler => handler.Parameters) ?? [];
-        var all = (action.Parameters ?? []).Concat(action.BoundProperties ?? []).Concat(ofPage).ToList();
-        var own = all.Select(bound => ((string?)(bound.BindingInfo?.BinderModelName ?? bound.Name), (Type?)bound.ParameterType));
-        return own.Concat(all.SelectMany(bound => PropertiesOf(bound.ParameterType)));
+        var all = (action.Parameters ?? []).Concat(action.BoundProperties ?? []).Concat(ofPage);
+        List<BoundValue> own =
+        [
+            .. from bound in all
+               let binding = bound.BindingInfo
+               select new BoundValue(binding?.BinderModelName ?? bound.Name, bound.ParameterType, binding?.BindingSource is null),
+        ];
+        return own.Concat(own.SelectMany(PropertiesOf));
     }
 
-    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "MVC binds these properties, and cannot be trimmed.")]
-    private static IEnumerable<(string? Name, Type? Type)> PropertiesOf(Type model) =>
-        from property in model.GetProperties(BindingFlags.Public | BindingFlags.Instance)
-        let fromRoute = property.GetCustomAttributes(inherit: true).OfType<IFromRouteMetadata>().FirstOrDefault()
-        select ((string?)(fromRoute?.Name ?? property.Name), (Type?)property.PropertyType);
+    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "MVC binds these properties, and cannot be trimmed.")]
+    private static IEnumerable<BoundValue> PropertiesOf(BoundValue model) =>
+        from property in model.Type.GetProperties(BindingFlags.Public | BindingFlags.Instance)
+        let attributes = property.GetCustomAttributes(inherit: true)
+        let fromRoute = attributes.OfType<IFromRouteMetadata>().FirstOrDefault()
+        let hasAnySource = model.HasAnySource && attributes.OfType<IBindingSourceMetadata>().All(source => source.BindingSource is null)
+        select new BoundValue(fromRoute?.Name ?? property.Name, property.PropertyType, hasAnySource);
+
+    private sealed record BoundValue(string Name, Type Type, bool HasAnySource);
 }

@@ -9,4 +9,15 @@ namespace Throttle.AspNetCore.Pipelines;
 internal sealed record PathStep(PathString Prefix, List<PathStep>? Branch = null, Func<HttpContext, bool>? Condition = null)
 {
     public bool IsBase => Branch is null;
+
+    /// <summary>Whether the branch chooses an endpoint or a file by the path.</summary>
+    public bool IsRouted { get; init; }
+
+    /// <summary>Returns the whole prefix of each <c>Map</c> whose branch gives all paths to one handler.</summary>
+    public static IEnumerable<PathString> UnroutedPrefixesOf(List<PathStep> steps) => steps.SelectMany(step => step switch
+    {
+        { Branch: null } or { IsRouted: true } => [],
+        { Branch: [], Prefix.HasValue: true } => [step.Prefix],
+        _ => UnroutedPrefixesOf(step.Branch).Select(step.Prefix.Add),
+    });
 }

@@ -19,10 +19,15 @@ internal sealed class PipelineWalk(IEnumerable<object> before)
     private const BindingFlags OwnFields = BindingFlags.DeclaredOnly | BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
 
     private readonly HashSet<object> _seen = new(before, ReferenceEqualityComparer.Instance);
-    private readonly List<PathStep> _steps = [];
+    private bool _isRouted;
 
-    /// <summary>Returns the steps in the order in which a request passes them.</summary>
-    public static List<PathStep> StepsOf(IApplicationBuilder builder, RequestDelegate pipeline)
+    /// <summary>The steps in the order in which a request passes them.</summary>
+    public List<PathStep> Steps { get; } = [];
+
+    /// <summary>Whether the pipeline has a <c>Map</c> or a <c>MapWhen</c>, with steps or without.</summary>
+    public bool HasBranch { get; private set; }
+
+    public static PipelineWalk Of(IApplicationBuilder builder, RequestDelegate pipeline)
     {
         var walk = new PipelineWalk(before: []);
         foreach (var part in BuilderParts.Of(builder).Append(pipeline))
@@ -30,7 +35,7 @@ internal sealed class PipelineWalk(IEnumerable<object> before)
             walk.Follow(part);
         }
 
-        return walk._steps;
+        return walk;
     }
 
     [DynamicDependency(NonPublicFields, typeof(UsePathBaseMiddleware))]
@@ -63,16 +68,19 @@ internal sealed class PipelineWalk(IEnumerable<object> before)
 
         if (StepOf(part) is { } step)
         {
+            HasBranch |= !step.IsBase;
+
             // Only a branch with steps of its own is worth a call of the application's condition.
             var matters = step.Prefix.HasValue || step.Branch is { Count: > 0 };
-            if (matters && !_steps.Contains(step))
+            if (matters && !Steps.Contains(step))
             {
-                _steps.Add(step);
+                Steps.Add(step);
             }
 
             return;
         }
 
+        _isRouted |= part.GetType().Namespace is "Microsoft.AspNetCore.Routing" or "Microsoft.AspNetCore.StaticFiles";
         var fields = FieldsOf(part.GetType());
         foreach (var field in fields.Where(IsStep).Concat(fields.Where(MayLeadOn)))
         {
@@ -83,19 +91,19 @@ internal sealed class PipelineWalk(IEnumerable<object> before)
     private PathStep? StepOf(object part) => part switch
     {
         PathString prefix => new(prefix),
-        MapWhenOptions map => new(PathString.Empty, BranchOf(map.Branch), map.Predicate),
-        MapOptions { PreserveMatchedPathSegment: false } map => new(map.PathMatch, BranchOf(map.Branch)),
-        MapOptions map => new(
+        MapWhenOptions map => BranchOf(PathString.Empty, map.Branch, map.Predicate),
+        MapOptions { PreserveMatchedPathSegment: false } map => BranchOf(map.PathMatch, map.Branch, condition: null),
+        MapOptions map => BranchOf(
             PathString.Empty,
-            BranchOf(map.Branch),
+            map.Branch,
             context => context.Request.Path.StartsWithSegments(map.PathMatch, StringComparison.OrdinalIgnoreCase)),
         _ => null,
     };
 
-    private List<PathStep> BranchOf(RequestDelegate? start)
+    private PathStep BranchOf(PathString prefix, RequestDelegate? start, Func<HttpContext, bool>? condition)
     {
         var walk = new PipelineWalk(_seen);
         walk.Follow(start);
-        return walk._steps;
+        return new(prefix, walk.Steps, condition) { IsRouted = walk._isRouted };
     }
 }

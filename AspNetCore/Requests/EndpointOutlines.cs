@@ -14,14 +14,34 @@ internal static class EndpointOutlines
     public static ApplicationOutline Of(IReadOnlyList<Endpoint> endpoints, ThrottleMiddlewareOptions options)
     {
         var routes = endpoints.OfType<RouteEndpoint>().Where(AsksMatchingRules);
-        var handlers = routes.GroupBy(HandlerOf).Select(handler => handler.SelectMany(EndpointPaths.Of).ToArray());
+        var handlers = routes.GroupBy(HandlerOf).Select(handler => handler.SelectMany(EndpointPaths.Of).ToArray()).ToList();
         var pathBases = options.PathBases.All.Select(pathBase => pathBase.Value!);
-        return new([.. handlers.Where(paths => paths.Length > 1)], [.. PagesOf(endpoints)], [.. pathBases], options.Ignored);
+        var branches = options.Branches.Select(PathsOfBranch);
+        return new([.. WorthComparing(handlers), .. branches], [.. PagesOf(endpoints)], [.. pathBases], options.Ignored);
     }
 
     /// <summary>Returns the HTTP methods of a page's handlers.</summary>
     public static IEnumerable<string> MethodsOf(CompiledPageActionDescriptor page) =>
         page.HandlerMethods.Select(handler => handler.HttpMethod);
+
+    /// <summary>Returns the handlers with several paths, and the others whose path looks like one of these with a value.</summary>
+    private static IEnumerable<HandlerPath[]> WorthComparing(List<HandlerPath[]> handlers)
+    {
+        var patterns = handlers.Where(paths => paths.Length > 1).SelectMany(paths => paths, (_, path) => path.Pattern)
+            .Where(NamedValues.HasParameter)
+            .ToLookup(DepthOf);
+        return handlers.Where(paths => paths.Length > 1 || IsRival(paths[0].Example));
+
+        bool IsRival(string example) => patterns[DepthOf(example)].Any(pattern => NamedValues.Takes(pattern, example));
+
+        static int DepthOf(string path) => path.AsSpan().Count('/');
+    }
+
+    private static HandlerPath[] PathsOfBranch(PathString prefix)
+    {
+        var root = new HandlerPath($"Map(\"{prefix.Value}\")", prefix.Value!, prefix.Value!, Values: 0, [], ReadsQuery: false, []);
+        return [root, root with { Pattern = $"{root.Pattern}/**", Example = $"{root.Example}/~", Values = 1 }];
+    }
 
     private static IEnumerable<PageOutline> PagesOf(IReadOnlyList<Endpoint> endpoints) =>
         from endpoint in endpoints

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.Options;
@@ -6,15 +7,26 @@ using Throttle.AspNetCore.Pipelines;
 namespace Throttle.AspNetCore.Requests;
 
 /// <summary>Finds the prefixes of <c>UsePathBase</c>. A request without one reaches the same handler, and does not show it.</summary>
-internal sealed class PathBaseSearch(IOptions<ThrottleMiddlewareOptions> options) : IStartupFilter
+internal sealed class PathBaseSearch(IOptions<ThrottleMiddlewareOptions> options, SetupLog log) : IStartupFilter
 {
     public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => app =>
     {
         app.Use(pipeline =>
         {
-            options.Value.PathBases = PathBases.Of(PipelineWalk.StepsOf(app, pipeline));
+            Take(PipelineWalk.Of(app, pipeline));
             return pipeline;
         });
         next(app);
     };
+
+    private void Take(PipelineWalk walk)
+    {
+        options.Value.PathBases = PathBases.Of(walk.Steps);
+        options.Value.Branches = [.. PathStep.UnroutedPrefixesOf(walk.Steps)];
+        if (walk.HasBranch && !RuntimeFeature.IsDynamicCodeSupported)
+        {
+            log.Inform("In a Native AOT program, Throttle finds the UsePathBase of a Map or MapWhen only if it is the first call in that "
+                + "branch. Otherwise, give a rule its paths both with and without that base");
+        }
+    }
 }

@@ -10,10 +10,13 @@ internal sealed class RuleCoverage(ApplicationOutline outline)
 {
     private const int MostRules = 1_000;
     private const int MostMissedPaths = 20;
+    private const int MostPatternsWithValues = 20;
 
     private List<SpelledPath[]> Handlers => field ??= [.. outline.Handlers.Select(paths => Array.ConvertAll(paths, Spell))];
 
     private List<SpelledPath[]> Routes => field ??= [.. outline.Handlers.Select(RoutesOf)];
+
+    private NamedValues Values => field ??= new(outline);
 
     /// <summary>Returns the rules that limit requests under conditions.</summary>
     public static IEnumerable<Rule> LimitsOf(RuleSet rules) => rules.Rules.Select(rules.AsMatched)
@@ -27,6 +30,9 @@ internal sealed class RuleCoverage(ApplicationOutline outline)
         var found = conditions.FirstOrDefault(condition => condition.Attribute == attribute && condition.Kind == ConditionKind.Matches);
         return found is null ? null : new(found, ignored);
     }
+
+    /// <summary>Whether a backslash at the start of a pattern says that the condition is meant to cover only a part.</summary>
+    public static bool IsIntended(CompiledCondition condition) => condition.Source.Patterns.Any(pattern => pattern.StartsWith('\\'));
 
     /// <summary>Returns a sentence for each rule that covers only some paths of a handler.</summary>
     public IEnumerable<string> FindPartial(RuleSet rules) => LimitsOf(rules).Select(FindPartial).OfType<string>();
@@ -43,53 +49,31 @@ internal sealed class RuleCoverage(ApplicationOutline outline)
     private static bool Serves(HandlerPath path, CompiledCondition? method) =>
         method is not { } condition || path.Methods.Count == 0 || path.Methods.Any(condition.IsMatch);
 
-    private static string? SentenceOf(Rule rule, string attribute, IEnumerable<HandlerPath> matched, IEnumerable<HandlerPath> others)
-    {
-        if (matched.MinBy(path => path.Values) is not { } covered)
-        {
-            return null;
-        }
+    /// <summary>A rule may be about a value, and then need not cover the path without it. But MVC also binds it from a form.</summary>
+    private static bool MustCover(HandlerPath covered, HandlerPath other) => other.Values >= covered.Values || covered.ReadsQuery;
 
-        // A rule may be about a value, and then need not cover the path without it. But MVC also takes that value from the query.
-        var least = covered.ReadsQuery ? 0 : covered.Values;
-        var patterns = others.Where(path => path.Values >= least).Select(path => $"'{path.Pattern}'");
-        var missed = patterns.Distinct(StringComparer.Ordinal).Take(MostMissedPaths).ToList();
-        if (missed.Count == 0)
-        {
-            return null;
-        }
-
-        return $"The rule '{rule.Id}' covers the endpoint '{covered.Endpoint}' only in part: it matches '{covered.Pattern}', "
-            + $"but not {string.Join(" or ", missed)}. Add these patterns to its {attribute}, or name the rule on the endpoint";
-    }
+    /// <summary>A rule that names a value counts it in the query of the same route, too.</summary>
+    private static bool MustCoverValue(HandlerPath covered, HandlerPath other) =>
+        other.Values >= covered.Values || (covered.ReadsQuery && !other.Routes.SequenceEqual(covered.Routes));
 
     private string? FindPartial(Rule rule, string attribute)
     {
-        if (Compile(rule, attribute, outline.Ignored) is not { } ofPath)
+        if (Compile(rule, attribute, outline.Ignored) is not { } ofPath || IsIntended(ofPath))
         {
             return null;
         }
 
-        // A backslash at the start marks a pattern as intended.
-        if (ofPath.Source.Patterns.Any(pattern => pattern.StartsWith('\\')))
+        var comparison = new Comparison(rule, ofPath, Compile(rule, AttributeNames.Method, outline.Ignored));
+        if (attribute == AttributeNames.Route)
         {
-            return null;
+            return comparison.FindPartial(Routes, MustCover);
         }
 
-        var ofMethod = Compile(rule, AttributeNames.Method, outline.Ignored);
-        Predicate<string> isMatch = ofPath.IsMatch;
-        Predicate<SpelledPath> isCovered = one => Array.Exists(one.Examples, isMatch);
-        var handlers = attribute == AttributeNames.Path ? Handlers : Routes;
-        foreach (var handler in handlers.Where(handler => Array.Exists(handler, isCovered)))
-        {
-            var paths = handler.Where(one => Serves(one.Path, ofMethod)).ToLookup(one => isCovered(one), one => one.Path);
-            if (SentenceOf(rule, attribute, paths[true], paths[false]) is { } sentence)
-            {
-                return sentence;
-            }
-        }
-
-        return null;
+        var named =
+            from pattern in ofPath.Source.Patterns.Take(MostPatternsWithValues)
+            from handler in Values.HandlersNamedBy(pattern, path => Serves(path, comparison.OfMethod))
+            select Array.ConvertAll(handler, Spell);
+        return comparison.FindPartial(Handlers, MustCover) ?? comparison.FindPartial(named, MustCoverValue);
     }
 
     private SpelledPath Spell(HandlerPath path)
@@ -100,4 +84,35 @@ internal sealed class RuleCoverage(ApplicationOutline outline)
 
     /// <summary>A path with its example as rules see it: without a base, and behind each base.</summary>
     private sealed record SpelledPath(HandlerPath Path, string[] Examples);
+
+    /// <summary>A rule with its condition on the path or the route, and that on the method.</summary>
+    private sealed record Comparison(Rule Rule, CompiledCondition OfPath, CompiledCondition? OfMethod)
+    {
+        public string? FindPartial(IEnumerable<SpelledPath[]> handlers, Func<HandlerPath, HandlerPath, bool> mustCover)
+        {
+            Predicate<string> isMatch = OfPath.IsMatch;
+            Predicate<SpelledPath> isCovered = one => Array.Exists(one.Examples, isMatch);
+            foreach (var handler in handlers.Where(handler => handler.Length > 1 && Array.Exists(handler, isCovered)))
+            {
+                var paths = handler.Where(one => Serves(one.Path, OfMethod)).ToLookup(one => isCovered(one), one => one.Path);
+                if (paths[true].MinBy(path => path.Values) is not { } covered)
+                {
+                    continue;
+                }
+
+                var patterns = paths[false].Where(other => mustCover(covered, other)).Select(other => $"'{other.Pattern}'");
+                var missed = patterns.Distinct(StringComparer.Ordinal).Take(MostMissedPaths).ToList();
+                if (missed.Count > 0)
+                {
+                    return SentenceOf(covered, missed);
+                }
+            }
+
+            return null;
+        }
+
+        private string SentenceOf(HandlerPath covered, List<string> missed) =>
+            $"The rule '{Rule.Id}' covers the endpoint '{covered.Endpoint}' only in part: it matches '{covered.Pattern}', "
+            + $"but not {string.Join(" or ", missed)}. Add these patterns to its {OfPath.Attribute}, or name the rule on the endpoint";
+    }
 }

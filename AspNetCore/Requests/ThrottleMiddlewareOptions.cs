@@ -113,6 +113,9 @@ public sealed class ThrottleMiddlewareOptions
     /// <summary>The prefixes of the application's <c>UsePathBase</c>.</summary>
     internal PathBases PathBases { get; set; } = PathBases.None;
 
+    /// <summary>The prefixes of the branches that give all paths behind them to one handler.</summary>
+    internal PathString[] Branches { get; set; } = [];
+
     /// <summary>Whether the application's code adds attributes.</summary>
     internal bool HasAttributeCode => Attributes is not null || AttributesAsync is not null;
 

@@ -3,7 +3,9 @@ using Throttle.Core.Rules;
 namespace Throttle.Core.Outlines;
 
 /// <summary>The endpoints of a web application as plain data, which any process that has the rules can compare with them.</summary>
-/// <param name="Handlers">The paths of each handler that has several, and asks the matching rules.</param>
+/// <param name="Handlers">
+/// The paths of each handler that has several, and asks the matching rules. Also handlers whose one path looks like a value of these.
+/// </param>
 /// <param name="Pages">The Razor pages that name rules.</param>
 /// <param name="PathBases">The prefixes that a request may have before each path.</param>
 /// <param name="Ignored">The differences of spelling that the application ignores.</param>

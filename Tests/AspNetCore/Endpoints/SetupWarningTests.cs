@@ -172,6 +172,14 @@ public sealed class SetupWarningTests
     [InlineData("path", "\\/Home/Index", null)]
     [InlineData("path", "/signin", "but not '/logon'")]
     [InlineData("path", "/**", null)]
+    [InlineData("path", "/goods/7", "it matches '/goods/{id}', but not '/articles/{id}'")]
+    [InlineData("path", "/goods/export", null)]
+    [InlineData("path", "/pages/7", null)]
+    [InlineData("path", "/pages/{id}", null)]
+    [InlineData("path", "/item/7", "but not '/item'")]
+    [InlineData("path", "/rest/v1/dual", "it matches '/rest/v{version}/dual', but not '/rest/dual'")]
+    [InlineData("path", "/rest/v1/**", "but not '/rest/dual'")]
+    [InlineData("path", "/rest/**", null)]
     [InlineData("route", "/Account/Login", "which no endpoint has; write '/Account/Login/{id?}'")]
     [InlineData("route", "/api/value", "write '/api/Values'")]
     [InlineData("route", "/api/**", null)]
@@ -181,6 +189,33 @@ public sealed class SetupWarningTests
     public async Task Rule_ThatMissesPathsOfItsEndpoint_IsNamedAtTheStart(string attribute, string pattern, string? warning)
     {
         await using var app = await StartAsync(Twice(attribute, pattern));
+
+        app.AssertLogged(warning);
+    }
+
+    [Fact]
+    public async Task Rule_ThatNamesAValueInEachRoute_LogsNothing()
+    {
+        await using var app = await StartAsync(Twice("path", "") with { Match = [new("path", ["/goods/7", "/articles/7"])] });
+
+        app.AssertLogged(null);
+    }
+
+    [Theory]
+    [InlineData("/raw", "covers the endpoint 'Map(\"/raw\")' only in part: it matches '/raw', but not '/raw/**'")]
+    [InlineData("/outer/inner", "but not '/outer/inner/**'")]
+    [InlineData("/raw/**", null)]
+    [InlineData("/raw/x", null)]
+    [InlineData("/outer", null)]
+    [InlineData("/routed", null)]
+    public async Task Rule_ForOnlyTheRootOfABranch_IsNamedAtTheStart(string pattern, string? warning)
+    {
+        static void Answer(IApplicationBuilder branch) => branch.Run(_ => Task.CompletedTask);
+
+        await using var app = await StartAsync(Twice("path", pattern), after: app => app
+            .Map("/raw", Answer)
+            .Map("/outer", outer => outer.Map("/inner", Answer))
+            .Map("/routed", branch => branch.UseRouting().UseEndpoints(endpoints => endpoints.MapGet("/", () => "in"))));
 
         app.AssertLogged(warning);
     }

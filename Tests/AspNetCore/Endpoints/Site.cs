@@ -32,5 +32,26 @@ public static class Site
         [HttpGet("/signin")]
         [HttpGet("/logon")]
         public string SignIn() => "signed in";
+
+        [HttpGet("/goods/{id}")]
+        [HttpGet("/articles/{id}")]
+        public string Article(string id) => id;
+
+        [HttpGet("/goods/export")]
+        public string Export() => "export";
+
+        [HttpGet("/pages/{id?}")]
+        public string Page(int? id) => $"page {id}";
+
+        [HttpGet("/rest/v{version:apiVersion}/dual")]
+        [HttpGet("/rest/dual")]
+        public string Dual() => "dual";
+    }
+
+    public sealed class ShopController : Controller
+    {
+        [HttpGet("/item/{id}")]
+        [HttpGet("/item")]
+        public string Item(int id) => $"item {id}";
     }
 }

@@ -2,6 +2,7 @@ using System.Reflection;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Mvc.ApplicationParts;
 using Microsoft.AspNetCore.Mvc.Controllers;
+using Microsoft.AspNetCore.Routing.Constraints;
 using Microsoft.Extensions.DependencyInjection;
 using Throttle.AspNetCore.Requests;
 using Throttle.Core.Rules;
@@ -25,6 +26,7 @@ internal static class SiteApp
             services =>
             {
                 services.AddThrottle(rule).AddThrottleMiddleware(configure);
+                services.AddRouting(routing => routing.SetParameterPolicy<RequiredRouteConstraint>("apiVersion"));
                 services.AddControllers().ConfigureApplicationPartManager(parts =>
                 {
                     parts.ApplicationParts.Clear();

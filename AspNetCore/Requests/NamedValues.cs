@@ -1,0 +1,91 @@
+using Throttle.Core.Outlines;
+using Throttle.Core.Rules.Patterns;
+
+namespace Throttle.AspNetCore.Requests;
+
+/// <summary>Finds the handlers for which a rule's pattern names a value, as <c>/orders/7</c> does for <c>/orders/{id}</c>.</summary>
+internal sealed class NamedValues(ApplicationOutline outline)
+{
+    private const StringComparison AnyCase = StringComparison.OrdinalIgnoreCase;
+
+    private readonly List<(HandlerPath[] Handler, HandlerPath Path, string[] Segments)> _paths =
+    [
+        .. from handler in outline.Handlers
+           where handler.Length > 1
+           from path in handler
+           where HasParameter(path.Pattern)
+           from pathBase in outline.PathBases.Prepend("")
+           select (handler, path, (pathBase + path.Pattern).Split('/')),
+    ];
+
+    /// <summary>Whether a pattern has a name in braces.</summary>
+    public static bool HasParameter(string pattern) => pattern.Contains('{', StringComparison.Ordinal);
+
+    /// <summary>Whether an example is a path of a handler's pattern.</summary>
+    public static bool Takes(string pattern, string example) => Read(pattern.Split('/'), example.Split('/'), isWhole: true) is not null;
+
+    /// <summary>Returns these handlers, with the values in the examples of all their paths.</summary>
+    /// <param name="pattern">The pattern of a rule.</param>
+    /// <param name="serves">Whether a path is for the rule's methods.</param>
+    public IEnumerable<HandlerPath[]> HandlersNamedBy(string pattern, Func<HandlerPath, bool> serves)
+    {
+        var segments = pattern.Split('/');
+        foreach (var (handler, path, ofPath) in _paths)
+        {
+            if (Read(ofPath, segments, isWhole: false) is { Count: > 0 } values && !HasRival(handler, WithValues(path, values), serves))
+            {
+                yield return Array.ConvertAll(handler, other => WithValues(other, values));
+            }
+        }
+    }
+
+    /// <summary>Returns the values that the segments of a rule or of an example give a path; null if they do not fit it.</summary>
+    private static List<(string Name, string Value)>? Read(string[] ofPath, string[] segments, bool isWhole)
+    {
+        List<(string Name, string Value)>? values = null;
+        for (var i = 0; i < ofPath.Length && i < segments.Length; i++)
+        {
+            if (!isWhole && segments[i].Contains("**", StringComparison.Ordinal))
+            {
+                return values ?? [];
+            }
+
+            var isWildcard = !isWhole && segments[i].AsSpan().ContainsAny('*', '{');
+            if (!isWildcard && !Fits(ofPath[i], segments[i], ref values))
+            {
+                return null;
+            }
+        }
+
+        return ofPath.Length == segments.Length ? values ?? [] : null;
+    }
+
+    private static bool Fits(string ofPath, string segment, ref List<(string Name, string Value)>? values) => HasParameter(ofPath)
+        ? new PathTemplate($"/{ofPath}").Read($"/{segment}", AnyCase, values ??= []) is not null
+        : ofPath.Equals(segment, AnyCase);
+
+    private static HandlerPath WithValues(HandlerPath path, List<(string Name, string Value)> values)
+    {
+        var names = new PathTemplate(path.Pattern).Parameters;
+        var example = path.Pattern.Replace("**", "~", StringComparison.Ordinal);
+        foreach (var name in names)
+        {
+            var value = values.Find(named => named.Name.Equals(name, AnyCase)).Value;
+            example = example.Replace($"{{{name}}}", value ?? "~", StringComparison.Ordinal);
+        }
+
+        return path with { Example = example };
+    }
+
+    /// <summary>Whether another handler may get the example: <c>/orders/export</c> is no value of <c>/orders/{id}</c> then.</summary>
+    private bool HasRival(HandlerPath[] handler, HandlerPath path, Func<HandlerPath, bool> serves)
+    {
+        var rivals =
+            from other in outline.Handlers
+            where other != handler
+            from rival in other
+            where rival.Values < path.Values || (rival.Values == path.Values && other.Length == 1)
+            select rival;
+        return rivals.Any(rival => serves(rival) && Takes(rival.Pattern, path.Example));
+    }
+}
