@@ -41,7 +41,7 @@ internal static class RequestAliases
         var spellings = path is null ? OtherSpellings.None : AddPaths(ref aliases, request, path, form, options.PathBases, claimedLength);
         for (var i = 0; i < options.Headers.Count; i++)
         {
-            spellings |= HeaderLines.AddFirst(ref aliases, attributes, request.Headers, options.Headers[i]);
+            spellings |= HeaderLines.AddTo(ref aliases, attributes, request.Headers, options.Headers[i]);
         }
 
         AddOthers(ref aliases, attributes, form);

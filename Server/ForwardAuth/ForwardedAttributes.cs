@@ -80,7 +80,7 @@ internal static class ForwardedAttributes
         {
             foreach (var (header, name) in query.Headers)
             {
-                spellings |= HeaderLines.AddFirst(ref aliases, attributes, headers, header, name);
+                spellings |= HeaderLines.AddTo(ref aliases, attributes, headers, header, name);
             }
         }
 

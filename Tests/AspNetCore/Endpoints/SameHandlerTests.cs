@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Routing.Constraints;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Throttle.Core;
+using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
 using static Throttle.Tests.AspNetCore.Endpoints.SiteApp;
 
@@ -204,6 +205,17 @@ public sealed class SameHandlerTests
         }
 
         Assert.Equal([200, 200, 429, 200], statuses);
+    }
+
+    [Fact]
+    public async Task Header_WithABlockedLastLine_IsRefused()
+    {
+        var block = Twice("x-api-key", "stolen") with { Limit = new BlockSpec() };
+        await using var app = await StartAsync(block, configure: options => options.Headers.Add("X-Api-Key"));
+
+        var answer = await RawHttp.SendAsync(app.Address.Port, "GET /", ["Host: a", "X-Api-Key: other", "X-Api-Key: stolen"]);
+
+        Assert.Equal(429, answer.Status);
     }
 
     [Fact]
