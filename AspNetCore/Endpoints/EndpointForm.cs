@@ -21,6 +21,8 @@ internal sealed partial class EndpointForm
     // The default of each segment; null if it has none, or if the default chooses the action.
     private readonly string?[] _defaults;
     private readonly bool _hasDefaults;
+    private readonly RouteLiterals _literals;
+    private readonly QueriedValue? _queried;
 
     private EndpointForm(RouteEndpoint endpoint)
     {
@@ -37,6 +39,8 @@ internal sealed partial class EndpointForm
         _withLongVersion = version is null ? null : [(version.Name, ApiVersions.LongFormOf), .. _typed];
         _defaults = [.. _pattern.PathSegments.Select(DefaultOf)];
         _hasDefaults = Array.Exists(_defaults, value => value is not null);
+        _literals = new(_pattern, FixedValueOf);
+        _queried = QueriedValue.Of(endpoint);
         UnusedParameter = UnusedParameterOf(endpoint);
         HasOwnHead = HasOwnHeadHandler(endpoint.Metadata);
         MayForward = _pattern.Parameters.Any(parameter => parameter.IsCatchAll)
@@ -55,7 +59,7 @@ internal sealed partial class EndpointForm
     public string? UnusedParameter { get; }
 
     /// <summary>Whether <see cref="PlainPathOf"/> can differ from the path of a request.</summary>
-    public bool HasOtherPaths => _typed.Length > 0 || _hasDefaults || UnusedParameter is not null;
+    public bool HasOtherPaths => _typed.Length > 0 || _hasDefaults || _queried is not null || UnusedParameter is not null;
 
     /// <summary>Whether HEAD runs another handler than GET.</summary>
     public bool HasOwnHead { get; }
@@ -82,7 +86,14 @@ internal sealed partial class EndpointForm
         select value is null || normalize is null ? value : normalize(value);
 
     /// <summary>Returns the request's path with one spelling of each typed value, with defaults, and without an unused value.</summary>
-    public PathString PlainPathOf(HttpRequest request) => WithDefaults(IsPlain(request) ? request.Path : Respell(request, _typed));
+    /// <param name="request">The request. A value in its query becomes a part of the path, if the handler takes it from either.</param>
+    /// <param name="foldsLiterals">Whether to write the route's own text in lower case.</param>
+    public PathString PlainPathOf(HttpRequest request, bool foldsLiterals)
+    {
+        var path = WithDefaults(IsPlain(request) ? request.Path : Respell(request, _typed));
+        path = _queried?.AddTo(path, request) ?? path;
+        return foldsLiterals ? _literals.Fold(path) : path;
+    }
 
     /// <summary>Returns the same with a version such as <c>1.0</c>, which a rule may also name; null if the route has no version.</summary>
     public PathString? FindLongPath(HttpRequest request)

@@ -1,6 +1,4 @@
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
-using Throttle.Core.Text;
 
 namespace Throttle.AspNetCore.Pipelines;
 
@@ -12,13 +10,11 @@ internal static class ClaimedBase
     public static int LengthOf(HttpRequest request)
     {
         var pathBase = (request.PathBase.Value ?? "").TrimEnd('/');
-        if (pathBase.Length == 0 || request.HttpContext.Features.Get<IHttpRequestFeature>()?.RawTarget is not { Length: > 0 } target)
+        if (pathBase.Length == 0 || SentPath.Of(request) is not { } sent)
         {
             return 0;
         }
 
-        var written = PathText.WithoutHost(PathText.WithoutQuery(target));
-        var sent = PathText.WithoutDots(PathText.Decode(written));
         var whole = request.PathBase.Add(request.Path).Value!;
         if (whole.EndsWith(sent, StringComparison.Ordinal))
         {

@@ -122,10 +122,22 @@ internal sealed class MissingAttributes
 
     private void Check(Suspect? suspect, in Attributes request, IHeaderDictionary? headers)
     {
-        if (suspect is { IsCleared: false } && suspect.IsMeantFor(request))
+        if (suspect is { IsCleared: false } && suspect.IsMeantFor(request) && !HasByAlias(suspect, request))
         {
             Judge(suspect, request, headers);
         }
+    }
+
+    /// <summary>Another path of the request may have a name in braces that its own lacks.</summary>
+    private bool HasByAlias(Suspect suspect, Attributes request)
+    {
+        if (request.Aliases.IsEmpty)
+        {
+            return false;
+        }
+
+        var seen = Rules.AttributesFor(Rules.IndexOf(suspect.Rule), request);
+        return suspect.Missing.Any(name => request.Find(name) is null && seen.Find(name) is not null);
     }
 
     private void Judge(Suspect suspect, Attributes request, IHeaderDictionary? headers)
@@ -175,6 +187,8 @@ internal sealed class MissingAttributes
         public string Rule => rule;
 
         public bool IsNamed => isNamed;
+
+        public IEnumerable<string> Missing => _missing;
 
         public bool HasConditions => _conditions.Length > 0;
 

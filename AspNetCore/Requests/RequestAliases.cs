@@ -1,7 +1,6 @@
 using System.Runtime.InteropServices;
 using Microsoft.AspNetCore.Http;
 using Throttle.AspNetCore.Endpoints;
-using Throttle.AspNetCore.Pipelines;
 using Throttle.Core;
 using Throttle.Core.Rules;
 
@@ -11,9 +10,6 @@ namespace Throttle.AspNetCore.Requests;
 internal static class RequestAliases
 {
     private const string Credentials = "authorization";
-
-    // A server takes 256 aliases.
-    private const int MostAliases = 200;
 
     /// <summary>Returns the attributes with their <see cref="Attributes.Aliases"/>.</summary>
     /// <param name="attributes">The attributes of the request.</param>
@@ -31,27 +27,21 @@ internal static class RequestAliases
             // The parameters of a pattern keep the client's case.
             if (path is not null && request.Path.Value != path)
             {
-                AddPath(aliases = [], request.PathBase.Add(request.Path));
+                PathAliases.Add(aliases = [], request.PathBase.Add(request.Path));
             }
 
             return With(attributes, OtherSpellings.None, aliases);
         }
 
-        var claimedLength = path is null || options.TrustsForwardedPrefix ? 0 : ClaimedBase.LengthOf(request);
-        var spellings = path is null ? OtherSpellings.None : AddPaths(ref aliases, request, path, form, options.PathBases, claimedLength);
+        PathAliases? paths = path is null ? null : new(request, options);
+        var spellings = paths?.AddTo(ref aliases, path!, form) ?? OtherSpellings.None;
         for (var i = 0; i < options.Headers.Count; i++)
         {
             spellings |= HeaderLines.AddTo(ref aliases, attributes, request.Headers, options.Headers[i]);
         }
 
         AddOthers(ref aliases, attributes, form);
-        if (claimedLength > 0)
-        {
-            var sent = request.PathBase.Add(request.Path).Value![claimedLength..];
-            (aliases ??= []).Add((AttributeNames.Path, NormalForm.PathOf(new(sent))));
-            spellings |= OtherSpellings.ClaimedBase;
-        }
-
+        spellings |= paths?.AddUnclaimed(ref aliases) ?? OtherSpellings.None;
         return With(attributes, spellings, aliases);
     }
 
@@ -90,68 +80,5 @@ internal static class RequestAliases
         }
 
         return false;
-    }
-
-    /// <summary>The first alias is the path for keys. It has the client's case, which the parameters of a pattern keep.</summary>
-    /// <returns>The spellings that these paths have.</returns>
-    private static OtherSpellings AddPaths(
-        ref List<(string Name, string Value)>? aliases,
-        HttpRequest request,
-        string path,
-        EndpointForm? form,
-        PathBases bases,
-        int claimedLength)
-    {
-        var mayHaveParameters = path.Contains(';', StringComparison.Ordinal) && form?.MayForward != false;
-        var spellings = mayHaveParameters ? OtherSpellings.Parameters : OtherSpellings.None;
-        var plain = form?.PlainPathOf(request) ?? request.Path;
-        var longPath = form?.FindLongPath(request);
-        if (plain.Value == path && longPath is null && !mayHaveParameters && !HasBases(request, bases))
-        {
-            return spellings;
-        }
-
-        aliases ??= [];
-        spellings |= AddWithBases(aliases, request, plain, bases, claimedLength);
-        foreach (var other in (ReadOnlySpan<PathString>)[longPath ?? plain, request.Path])
-        {
-            if (other.Value != plain.Value)
-            {
-                AddWithBases(aliases, request, other, bases, claimedLength);
-            }
-        }
-
-        return spellings;
-    }
-
-    private static bool HasBases(HttpRequest request, PathBases bases) => request.PathBase.HasValue || bases != PathBases.None;
-
-    /// <returns><see cref="OtherSpellings.FixedBase"/> if the first of these paths has the prefix of a <c>UsePathBase</c>.</returns>
-    private static OtherSpellings AddWithBases(
-        List<(string Name, string Value)> aliases, HttpRequest request, PathString path, PathBases bases, int claimedLength)
-    {
-        if (!HasBases(request, bases))
-        {
-            AddPath(aliases, path);
-            return OtherSpellings.None;
-        }
-
-        var paths = bases.PathsOf(request.HttpContext, path, claimedLength);
-        foreach (var based in paths.List())
-        {
-            AddPath(aliases, based);
-        }
-
-        AddPath(aliases, request.PathBase.Add(path));
-        return paths.HasOwnBase ? OtherSpellings.FixedBase : OtherSpellings.None;
-    }
-
-    private static void AddPath(List<(string Name, string Value)> aliases, PathString path)
-    {
-        var alias = (AttributeNames.Path, NormalForm.PathOf(path));
-        if (aliases.Count < MostAliases && !aliases.Contains(alias))
-        {
-            aliases.Add(alias);
-        }
     }
 }

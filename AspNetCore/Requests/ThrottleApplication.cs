@@ -50,6 +50,7 @@ public static class ThrottleApplication
         services.TryAddSingleton<RulesInForce>();
         services.TryAddSingleton<CoverageCheck>();
         services.TryAddSingleton<ForwardedPrefixCheck>();
+        services.TryAddSingleton<RewriteCheck>();
         services.TryAddSingleton<ServerComparison>();
         services.TryAddSingleton<PageRules>();
         services.TryAddSingleton<DecisionLog>();

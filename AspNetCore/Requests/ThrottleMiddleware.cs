@@ -12,6 +12,7 @@ namespace Throttle.AspNetCore.Requests;
 internal sealed partial class ThrottleMiddleware(RequestDelegate next, ThrottleGate gate, IServiceProvider services, ILogger<ThrottleMiddleware> log)
 {
     private readonly ThrottleMiddlewareOptions _options = services.GetRequiredService<IOptions<ThrottleMiddlewareOptions>>().Value;
+    private readonly RewriteCheck _rewrites = services.GetRequiredService<RewriteCheck>();
     private int _missesSpellings;
     private int _isBeforeAuthentication;
     private int _isBeforeRouting;
@@ -20,7 +21,9 @@ internal sealed partial class ThrottleMiddleware(RequestDelegate next, ThrottleG
     {
         var (wasAuthenticated, wasRouted) = (IsAuthenticated(context), context.GetEndpoint() is not null);
         var hasBase = _options.PathBases.HasUntaken(context.Request);
+        var path = context.Request.Path;
         await gate.PassAsync(context, next).ConfigureAwait(false);
+        _rewrites.Run(context, path);
         if (!wasAuthenticated && IsAuthenticated(context))
         {
             Warn(ref _isBeforeAuthentication, "UseAuthentication", AttributeNames.User);

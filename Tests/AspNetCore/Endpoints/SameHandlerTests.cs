@@ -1,8 +1,6 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc;
-using Microsoft.AspNetCore.Routing.Constraints;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Throttle.Core;
 using Throttle.Core.Limiters;
@@ -167,10 +165,8 @@ public sealed class SameHandlerTests
     [InlineData("/**")]
     public async Task ApiVersion_InAnySpelling_IsOneKey(string pattern)
     {
-        await using var app = await StartAsync(
-            Twice("path", pattern, "path"),
-            app => app.MapGet("/api/v{version:apiVersion}/orders", () => "in"),
-            addServices: services => services.AddRouting(routing => routing.SetParameterPolicy<RequiredRouteConstraint>("apiVersion")));
+        await using var app =
+            await StartAsync(Twice("path", pattern, "path"), app => app.MapGet("/api/v{version:apiVersion}/orders", () => "in"));
 
         Assert.Equal(Shared, await app.AskAsync("/api/v1/orders", "/api/v1.0/orders", "/api/v01/orders", "/api/v001.00/orders"));
         Assert.Equal("200 200 200", await app.AskAsync("/api/v1.1/orders", "/api/v1.10/orders", "/api/v1.0-beta/orders"));
@@ -216,6 +212,70 @@ public sealed class SameHandlerTests
         var answer = await RawHttp.SendAsync(app.Address.Port, "GET /", ["Host: a", "X-Api-Key: other", "X-Api-Key: stolen"]);
 
         Assert.Equal(429, answer.Status);
+    }
+
+    [Theory]
+    [InlineData("/Orders/Details/7", "ip")]
+    [InlineData("/Orders/Details/{id}", "id")]
+    [InlineData("/**", "path")]
+    public async Task Value_InThePathOrInTheQuery_IsOneKey(string pattern, string key)
+    {
+        await using var app = await StartAsync(Twice("path", pattern, key));
+
+        Assert.Equal(
+            Shared,
+            await app.AskAsync("/Orders/Details?id=7", "/Orders/Details/7?id=8", "/orders/details/?ID=007&id=8", "/Orders/Details/7"));
+        Assert.Equal("200 200", await app.AskAsync("/Orders/Details?id=8", "/Orders/Details?id=.."));
+    }
+
+    [Fact]
+    public async Task Value_InAQueryThatTheHandlerDoesNotRead_IsNotCounted()
+    {
+        await using var app = await StartAsync(Twice("path", "/pages/7"));
+
+        Assert.Equal("200 200 200", await app.StatusesAsync(3, "/pages?id=7"));
+    }
+
+    [Theory]
+    [InlineData("/{a}/{part}", "/Home/Privacy", "/home/privacy", "/HOME/PRIVACY")]
+    [InlineData("/rest/{part}/**", "/rest/v1/dual", "/rest/V1/dual", "/REST/V1/Dual")]
+    [InlineData("/api/{part}", "/api/values", "/api/Values", "/api/VALUES")]
+    [InlineData("/f/{part}", "/f/aB.txt", "/f/aB.TXT", "/F/aB.Txt")]
+    public async Task Parameter_WithTheTextOfARoute_IsOneKeyInAnyCase(string pattern, string first, string second, string third)
+    {
+        await using var app = await StartAsync(Twice("path", pattern, "part"), app => app.MapGet("/f/{name}.txt", () => "in"));
+
+        Assert.Equal($"{Shared} 200", await app.AskAsync(first, second, third, first, "/f/Ab.txt"));
+    }
+
+    [Theory]
+    [InlineData("values")]
+    [InlineData("Values")]
+    public async Task Condition_OnAParameter_LimitsInAnyCase(string value)
+    {
+        var rule = Twice("path", "") with { Match = [new("path", "/api/{part}"), new("part", value)] };
+        await using var app = await StartAsync(rule);
+
+        Assert.Equal($"{Shared} 200", await app.AskAsync("/api/Values", "/api/VALUES", "/api/values", "/api/vaLues", "/rest/dual"));
+    }
+
+    [Fact]
+    public async Task Exemption_OfAParameter_KeepsItsCase()
+    {
+        var general = Twice("path", "/goods/{id}");
+        var exception = general with { Id = "free", Match = [.. general.Match, new("id", "aB")], InsteadOf = [general.Id] };
+        Rule[][] forms =
+        [
+            [general with { Match = [.. general.Match, Condition.Not("id", "aB")] }],
+            [general, exception with { Limit = new UnlimitedSpec() }],
+        ];
+        foreach (var rules in forms)
+        {
+            await using var app = await StartAsync(general);
+            await app.Rules.ReplaceAsync(rules);
+
+            Assert.Equal("200 200 429 200", await app.AskAsync("/goods/Ab", "/goods/ab", "/goods/AB", "/GOODS/aB"));
+        }
     }
 
     [Fact]

@@ -136,9 +136,9 @@ public sealed class SetupWarningTests
         var rule = Twice("path", "", "id") with { Match = [new("path", ["/Orders/Details/{id}", "/Orders/Details"])] };
         await using var app = await StartAsync(rule);
 
-        await app.AskAsync("/Orders/Details/7");
+        await app.AskAsync("/Orders/Details/7", "/Orders/Details?id=7");
         app.AssertLogged(null);
-        await app.AskAsync("/Orders/Details?id=7");
+        await app.AskAsync("/Orders/Details");
         app.AssertLogged("they lack the attribute 'id'");
     }
 
