@@ -31,6 +31,19 @@ internal static class BuilderParts
     /// <summary>Returns each part in the order of the calls: a prefix, the options of a branch, or a handler.</summary>
     public static IEnumerable<object> Of(IApplicationBuilder builder) => Find(builder, new(ReferenceEqualityComparer.Instance));
 
+    /// <summary>Returns the value of a field; null if a Native AOT program knows the field, but has no code to read it.</summary>
+    public static object? ValueOf(FieldInfo field, object part)
+    {
+        try
+        {
+            return field.GetValue(part);
+        }
+        catch (NotSupportedException)
+        {
+            return null;
+        }
+    }
+
     private static IEnumerable<object> Find(object? part, HashSet<object> seen)
     {
         if (part is MapOptions or MapWhenOptions or RequestDelegate)
@@ -80,6 +93,6 @@ internal static class BuilderParts
     private static object?[] ValuesOf(object part)
     {
         var fields = part.GetType().GetFields(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic);
-        return Array.ConvertAll(fields, field => field.GetValue(part));
+        return Array.ConvertAll(fields, field => ValueOf(field, part));
     }
 }

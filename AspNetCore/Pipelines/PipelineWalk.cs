@@ -84,7 +84,7 @@ internal sealed class PipelineWalk(IEnumerable<object> before)
         var fields = FieldsOf(part.GetType());
         foreach (var field in fields.Where(IsStep).Concat(fields.Where(MayLeadOn)))
         {
-            Follow(field.GetValue(part));
+            Follow(BuilderParts.ValueOf(field, part));
         }
     }
 
