@@ -14,6 +14,9 @@ public ref partial struct BucketRef<TState>
     /// <summary>The key's balance, which is negative for a debt; null if it has none.</summary>
     internal readonly long? Balance => ReadBalance()?.State.Balance;
 
+    /// <summary>Whether the key has a balance, and that is only a rest of the initial permits.</summary>
+    internal readonly bool HasOnlyInitial => ReadBalance() is var (credits, state) && credits.HasOnlyInitial(state);
+
     /// <summary>Runs a credit or a debit.</summary>
     /// <param name="permits">1 to <see cref="Limits.MaxPermits"/>.</param>
     /// <param name="isDebit">Whether to take the permits.</param>

@@ -45,14 +45,13 @@ internal sealed class SpelledBuckets(IBuckets buckets, RequestMatcher matcher, T
             return new([shared]);
         }
 
-        var countsInBoth = mayBeSeeded && !await MaySpendBalanceAsync(own).ConfigureAwait(false);
-        return countsInBoth ? new([own, shared]) : new([own]);
+        return new(mayBeSeeded ? await ChooseForSeededAsync(own, shared).ConfigureAwait(false) : [own]);
     }
 
     private static bool MayHaveBalance(BucketCall call) =>
         call.Set.ChainOf(call.Index).Any(index => call.Set.Rules[index].AllLimits.Any(limit => limit is CreditsSpec));
 
-    private static bool HasBalance(Standing? standing) => standing is { IsUsed: true, Balance: not null };
+    private static bool HasFunds(Standing? standing) => standing is { IsUsed: true, Balance: not null, HasOnlyInitial: false };
 
     private static bool HasCredits(Standing? standing) => standing is { IsUsed: true, Balance: > 0 };
 
@@ -102,28 +101,29 @@ internal sealed class SpelledBuckets(IBuckets buckets, RequestMatcher matcher, T
         return new([.. payers]);
     }
 
-    /// <summary>A request that counts in two buckets must not spend two balances, nor be refused although its own has credits.</summary>
-    private async Task<bool> MaySpendBalanceAsync(BucketCall own)
+    /// <summary>Chooses so that a client gains nothing by one of the <see cref="SeededKeys"/>, and never pays from two balances.</summary>
+    private async Task<BucketCall[]> ChooseForSeededAsync(BucketCall own, BucketCall shared)
     {
         if (!MayHaveBalance(own))
         {
-            return false;
+            return [own, shared];
         }
 
-        // A settlement may charge the balance later.
-        if (request.Id is not null)
+        // No client can make a credit or a debt, and a refusal gives it nothing.
+        var hasFunds = await AnyAsync(own, new StandingOp(), HasFunds).ConfigureAwait(false);
+        if (hasFunds is not { IsAnswered: true, Value: false } || await LacksPermitsAsync(own).ConfigureAwait(false))
         {
-            return true;
+            return [own];
         }
 
-        var hasBalance = await AnyAsync(own, new StandingOp(), HasBalance).ConfigureAwait(false);
-        if (hasBalance is not { IsAnswered: true, Value: false })
+        // The shared key has the initial credits, too. With an id, a settlement may charge the balance later.
+        if (own.Rule.Limit is CreditsSpec || request.Id is not null)
         {
-            return true;
+            return [shared];
         }
 
-        var level = await buckets.RunAsync(own, new PeekOp(own.Permits), cancellationToken).ConfigureAwait(false);
-        return level is not { IsAnswered: true, Value.IsAllowed: true };
+        var quota = await buckets.RunAsync(own, new PeekOp(own.Permits), cancellationToken).ConfigureAwait(false);
+        return quota is { IsAnswered: true, Value.IsAllowed: true } ? [own, shared] : [shared];
     }
 
     /// <summary>A spent bucket of the request's spelling must not keep a customer from the credits under the shared key.</summary>

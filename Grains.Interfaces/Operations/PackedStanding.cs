@@ -33,6 +33,10 @@ internal static class PackedStanding
             pack.Add(use.ResetAfterTicks, use.Used);
             pack.Add(use.RestingUse, standing.PausedUntil);
             pack.Add(standing.Plan);
+            if (standing.HasOnlyInitial)
+            {
+                pack.Add(true);
+            }
         }
     }
 
@@ -50,6 +54,7 @@ internal static class PackedStanding
             Use = new(limit, pack.Number(), pack.Number(), pack.Number(), pack.Number()),
             PausedUntil = pack.Number(),
             Plan = pack.TryText(out var plan) ? plan : null,
+            HasOnlyInitial = pack.TryNumber(out var flag) && flag != 0,
         };
     }
 

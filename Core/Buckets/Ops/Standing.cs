@@ -12,6 +12,9 @@ internal sealed record Standing(bool IsUsed, long? Balance, LimiterSpec? Limit, 
     /// <summary>The level and the use; null from a silo before version 0.4.0, which tells no pause and no plan either.</summary>
     public BucketUse? Use { get; init; }
 
+    /// <summary>Whether the balance is only a rest of the initial permits; false from a silo before version 0.5.0.</summary>
+    public bool HasOnlyInitial { get; init; }
+
     /// <summary>The instant at which a running pause ends, in ticks; 0 if there is none.</summary>
     public long PausedUntil { get; init; }
 

@@ -18,6 +18,7 @@ internal sealed record StandingOp : IBucketOp<Standing>
             Use = new(level.Limit, level.Remaining, level.ResetAfterTicks, bucket.IsBalance ? 0 : bucket.Used, restingUse),
             PausedUntil = pausedUntil > bucket.Now ? pausedUntil : 0,
             Plan = CallerText.PlanOf(bucket.Context.LastCaller),
+            HasOnlyInitial = bucket.HasOnlyInitial,
         };
     }
 

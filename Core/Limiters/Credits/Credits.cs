@@ -147,6 +147,10 @@ internal sealed class Credits : ILimiter<CreditsState>, IShiftingLimiter<Credits
     /// <summary>Keeps a state from being forgotten when its balance equals the initial one.</summary>
     public static void MarkUsed(ref CreditsState state) => state.Ids ??= Used;
 
+    /// <summary>Whether a state has only a rest of the initial permits, and has seen no credit and no debit.</summary>
+    public bool HasOnlyInitial(in CreditsState state) =>
+        state.Balance >= 0 && state.Balance <= _initial && (state.Ids is null || state.Ids.AsSpan().SequenceEqual(Used));
+
     /// <inheritdoc/>
     /// <remarks>Permits that were paid for come back even if the balance is then above the maximum.</remarks>
     public bool Return(ref CreditsState state, in Grant grant, long now)

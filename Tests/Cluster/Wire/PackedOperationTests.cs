@@ -93,7 +93,8 @@ public sealed class PackedOperationTests
             "standing",
             (new(true, -2, new UnlimitedSpec()), "1 1 -2 1 0 0 'unlimited'"),
             (new(false, null, null), "0 0 0"),
-            (new(true, null, null) { Use = new(2, 3, 4, 5, 6), PausedUntil = 7, Plan = "pro" }, "1 0 0 0 2 3 4 5 6 7 'pro'")),
+            (new(true, null, null) { Use = new(2, 3, 4, 5, 6), PausedUntil = 7, Plan = "pro" }, "1 0 0 0 2 3 4 5 6 7 'pro'"),
+            (new(true, 8, null) { Use = new(2, 3, 4, 5, 6), Plan = "pro", HasOnlyInitial = true }, "1 1 8 0 0 2 3 4 5 6 0 1 'pro'")),
         Of(new WithdrawOp(Id, 6), $"withdraw {PackedId} 6", (7, "7")),
     ];
 

@@ -278,6 +278,44 @@ public abstract partial class EngineContract
         Assert.Equal((ownLeft, sharedLeft), await LeftAtBothAsync(engine, "wallet"));
     }
 
+    [Theory]
+    [InlineData(0, 3, false)]
+    [InlineData(0, 3, true)]
+    [InlineData(2, 0, true)]
+    [InlineData(2, 3, false)]
+    [InlineData(2, 3, true)]
+    public async Task Alias_UnderAWalletThatTheClientHasBegun_GetsNoFurtherPermits(int quota, long initial, bool hasIds)
+    {
+        var wallet = LimitBy.Credits("wallet", 100, initial, "path");
+        Rule[] rules = quota == 0 ? [wallet] : [LimitBy.SlidingLog("api", quota, "1d", "path") with { Overflow = "wallet" }, wallet];
+        await using var engine = await StartAsync(rules);
+        var allowed = 0;
+
+        foreach (var path in (string[])["/orders/07", "/orders/007", "/orders/0007"])
+        {
+            await engine.Throttle.AcquireAsync([("path", path)]);
+            for (var i = 0; i < 6; i++)
+            {
+                var decision = await engine.Throttle.AcquireAsync(WithAlias(path) with { Id = hasIds ? new($"{path}-{i}") : null });
+                allowed += decision.IsAllowed ? 1 : 0;
+            }
+        }
+
+        Assert.Equal(quota + initial, allowed);
+    }
+
+    [Fact]
+    public async Task Alias_WithBoughtCreditsBelowTheInitialOnes_SpendsThem()
+    {
+        await using var engine = await StartAsync(LimitBy.Credits("wallet", 100, 10, "path"));
+        await engine.Throttle.AcquireAsync(new ThrottleRequest([("path", "/orders/007")], 10));
+        await CreditAsync(engine, "wallet", "/orders/007", 4, "order-1");
+
+        await engine.Throttle.AcquireAsync(WithAlias("/orders/007"));
+
+        Assert.Equal((3, 10), await LeftAtBothAsync(engine, "wallet"));
+    }
+
     [Fact]
     public async Task Alias_WithOnlyAFixedBase_StaysOnItsWrittenKey()
     {
