@@ -86,16 +86,18 @@ internal sealed partial class EndpointForm
         select value is null || normalize is null ? value : normalize(value);
 
     /// <summary>Returns the request's path with one spelling of each typed value, with defaults, and without an unused value.</summary>
-    /// <param name="request">The request. A value in its query becomes a part of the path, if the handler takes it from either.</param>
+    /// <param name="request">The request.</param>
     /// <param name="foldsLiterals">Whether to write the route's own text in lower case.</param>
     public PathString PlainPathOf(HttpRequest request, bool foldsLiterals)
     {
         var path = WithDefaults(IsPlain(request) ? request.Path : Respell(request, _typed));
-        path = _queried?.AddTo(path, request) ?? path;
         return foldsLiterals ? _literals.Fold(path) : path;
     }
 
-    /// <summary>Returns the same with a version such as <c>1.0</c>, which a rule may also name; null if the route has no version.</summary>
+    /// <summary>Returns a plain path with the value from the request's query; null if the handler takes none from there.</summary>
+    public PathString? FindQueriedPath(PathString plain, HttpRequest request) => _queried?.AddTo(plain, request);
+
+    /// <summary>Returns the path with a version such as <c>1.0</c>, which a rule may also name; null if the route has no version.</summary>
     public PathString? FindLongPath(HttpRequest request)
     {
         if (_withLongVersion is null || !request.Path.HasValue)

@@ -32,17 +32,22 @@ internal sealed class QueriedValue(string name, int place, Func<string, string>?
         return new(last.Name, segments.Count - 1, RouteValueForms.Of(last, HandlerParameters.TypeOf(endpoint, last.Name)));
     }
 
-    /// <summary>Returns the path that has the value of the query; the same path if it has its own, or no path could spell it.</summary>
-    public PathString AddTo(PathString path, HttpRequest request)
+    /// <summary>Returns the path that has the value of the query; null if the path has its own, or could not spell it.</summary>
+    public PathString? AddTo(PathString path, HttpRequest request)
     {
         if (!request.QueryString.HasValue || request.Query[name] is not [{ Length: > 0 } written, ..])
         {
-            return path;
+            return null;
         }
 
         var start = (path.Value ?? "").TrimEnd('/');
         var value = normalize?.Invoke(written) ?? written;
         var isSegment = value is not ("." or "..") && value.Length <= MostLength && !value.Contains('/', StringComparison.Ordinal);
-        return isSegment && start.AsSpan().Count('/') == place ? new($"{start}/{value}") : path;
+        if (!isSegment || start.AsSpan().Count('/') != place)
+        {
+            return null;
+        }
+
+        return new PathString($"{start}/{value}");
     }
 }

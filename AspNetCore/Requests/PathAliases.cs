@@ -36,15 +36,17 @@ internal readonly struct PathAliases(HttpRequest request, ThrottleMiddlewareOpti
         var spellings = mayHaveParameters ? OtherSpellings.Parameters : OtherSpellings.None;
         var plain = form?.PlainPathOf(request, options.IgnoresPathCase) ?? request.Path;
         var longPath = form?.FindLongPath(request);
+        var queried = form?.FindQueriedPath(plain, request);
         var sent = SentPath.FindRewritten(request);
-        if (plain.Value == path && longPath is null && sent is null && !mayHaveParameters && !HasBases)
+        var hasOthers = plain.Value != request.Path.Value || longPath is not null || queried is not null || sent is not null;
+        if (plain.Value == path && !hasOthers && !mayHaveParameters && !HasBases)
         {
             return spellings;
         }
 
         aliases ??= [];
         spellings |= AddWithBases(aliases, plain);
-        foreach (var other in (ReadOnlySpan<PathString>)[longPath ?? plain, request.Path, sent ?? plain])
+        foreach (var other in (ReadOnlySpan<PathString>)[longPath ?? plain, request.Path, queried ?? plain, sent ?? plain])
         {
             if (other.Value != plain.Value)
             {

@@ -63,6 +63,11 @@ internal sealed class RequestCheck(
             CheckUser(context, attributes, rules is null ? log.Inform : log.Warn);
         }
 
+        if (_options.TrustsForwardedPrefix && !context.Request.PathBase.HasValue)
+        {
+            CheckPrefix(context.Request.Headers);
+        }
+
         if (attributes.HasClaimedBase())
         {
             prefixes.Run(context, attributes, rules);
@@ -96,6 +101,15 @@ internal sealed class RequestCheck(
             _knowsProxy = true;
             log.Warn($"{address} forwards requests, but is not trusted, so all its clients share one 'ip'. "
                 + $"If it is your proxy, add it to options.Proxies, as in TrustedProxies.Parse(\"{address}\")");
+        }
+    }
+
+    private void CheckPrefix(IHeaderDictionary headers)
+    {
+        if (headers["X-Forwarded-Prefix"] is [['/', _, ..], ..])
+        {
+            log.Warn("options.TrustsForwardedPrefix is set, but X-Forwarded-Prefix has not become the base of a request. "
+                + "Call UseForwardedHeaders before UseThrottle, with XForwardedPrefix and your proxy among the known ones");
         }
     }
 

@@ -16,11 +16,13 @@ internal sealed class RewriteCheck(IOptions<ThrottleMiddlewareOptions> options, 
     private volatile PathRules? _known;
 
     /// <param name="context">A request that has been answered.</param>
-    /// <param name="asked">The path that it had when the rules were asked.</param>
-    public void Run(HttpContext context, PathString asked)
+    /// <param name="asked">The state of the request when the rules were asked.</param>
+    public void Run(HttpContext context, in AskedRequest asked)
     {
         var request = context.Request;
-        if (_options.ExactSpellings || SentPath.FindRewritten(request) is not { } sent || !IsServed(context, sent))
+        var sent = _options.ExactSpellings ? null : SentPath.FindRewritten(request);
+        var hasNewBase = !_options.ExactSpellings && asked.PathBase.Value != request.PathBase.Value;
+        if ((sent is null && !hasNewBase) || FindTarget(context, asked, sent) is not { } target)
         {
             return;
         }
@@ -30,42 +32,43 @@ internal sealed class RewriteCheck(IOptions<ThrottleMiddlewareOptions> options, 
             return;
         }
 
-        var ofSent = PathsOf(context, sent);
+        var ofSent = PathsOf(context, sent ?? request.Path);
         var ofNew = PathsOf(context, request.Path);
-        var route = EndpointForm.Of(context.GetEndpoint())?.Route is { } text ? $" for '{text}'" : "";
-        foreach (var (rule, condition) in Of(rules).Conditions)
+        var ofAsked = PathsOf(context, asked);
+        foreach (var (rule, isMatch) in Of(rules).Tests)
         {
-            var matchesSent = ofSent.Exists(condition.IsMatch);
-            var matchesNew = ofNew.Exists(condition.IsMatch);
+            var matchesSent = sent is not null && ofSent.Exists(isMatch);
+            var matchesNew = ofNew.Exists(isMatch);
             if (matchesSent && !matchesNew)
             {
-                log.Warn($"The rule '{rule}' matches a path that middleware rewrites, but not the new path{route}. "
+                log.Warn($"The rule '{rule}' matches a path that middleware rewrites, but not the new path of {target}. "
                     + "Clients can request that one, too, so add it to the rule's path");
             }
-            else if (matchesNew && !matchesSent && asked != request.Path)
+            else if (matchesNew && !matchesSent && !ofAsked.Exists(isMatch))
             {
-                log.Warn($"The rule '{rule}' misses requests{route}, because later middleware rewrites their path. "
+                log.Warn($"The rule '{rule}' misses requests for {target}, because later middleware changes their path or its base. "
                     + "Move UseThrottle behind that middleware, or add the old path to the rule");
             }
         }
     }
 
-    /// <summary>The fallback page of a single-page application answers any path, and is not meant by a rule for one of them.</summary>
-    private static bool IsServed(HttpContext context, PathString sent)
+    /// <summary>Names the endpoint or the file that has answered; null for a failure, or for a fallback page, which has any path.</summary>
+    private static string? FindTarget(HttpContext context, in AskedRequest asked, PathString? sent)
     {
         if (context.Response.StatusCode >= StatusCodes.Status400BadRequest)
         {
-            return false;
+            return null;
         }
 
         if (context.GetEndpoint() is RouteEndpoint endpoint)
         {
-            return endpoint.Order != int.MaxValue;
+            return endpoint.Order == int.MaxValue ? null : $"'{EndpointForm.Of(endpoint)!.Route}'";
         }
 
-        // UseDefaultFiles appends the name of a file.
-        var folder = sent.Value ?? "";
-        return folder.EndsWith('/') && context.Request.Path.Value?.StartsWith(folder, StringComparison.OrdinalIgnoreCase) == true;
+        // UseDefaultFiles appends the name of a file. MapFallbackToFile may do the same, and removes its endpoint.
+        var folder = sent?.Value ?? "";
+        var isInFolder = folder.EndsWith('/') && context.Request.Path.Value?.StartsWith(folder, StringComparison.OrdinalIgnoreCase) == true;
+        return isInFolder && asked.Endpoint is null ? "a folder's default file" : null;
     }
 
     private static bool AsksMatchingRules(HttpContext context) => NamedRules.OfEndpoint(context).Contains(null);
@@ -73,8 +76,24 @@ internal sealed class RewriteCheck(IOptions<ThrottleMiddlewareOptions> options, 
     private List<string> PathsOf(HttpContext context, PathString path)
     {
         var based = _options.PathBases.PathsOf(context, path, claimedLength: 0).List().Append(path);
-        return [.. based.Select(one => Spelling.OfValue(AttributeNames.Path, NormalForm.PathOf(one), _options.Ignored))];
+        return [.. based.Select(Spell)];
     }
+
+    private List<string> PathsOf(HttpContext context, in AskedRequest asked)
+    {
+        var current = context.Request.PathBase;
+        context.Request.PathBase = asked.PathBase;
+        try
+        {
+            return PathsOf(context, asked.Path);
+        }
+        finally
+        {
+            context.Request.PathBase = current;
+        }
+    }
+
+    private string Spell(PathString path) => Spelling.OfValue(AttributeNames.Path, NormalForm.PathOf(path), _options.Ignored);
 
     private PathRules Of(RuleSet rules)
     {
@@ -83,13 +102,16 @@ internal sealed class RewriteCheck(IOptions<ThrottleMiddlewareOptions> options, 
             return known;
         }
 
-        var conditions =
+        var tests =
             from rule in RuleCoverage.LimitsOf(rules)
             let condition = RuleCoverage.Compile(rule, AttributeNames.Path, _options.Ignored)
             where condition is not null && !RuleCoverage.IsIntended(condition.Value)
-            select (rule.Id, condition.Value);
-        return _known = new(rules, [.. conditions]);
+            select (rule.Id, RuleCoverage.TestOf(rule, condition.Value, _options.Ignored));
+        return _known = new(rules, [.. tests]);
     }
 
-    private sealed record PathRules(RuleSet Rules, (string Rule, CompiledCondition Condition)[] Conditions);
+    /// <summary>The parts of a request that later middleware may change.</summary>
+    internal readonly record struct AskedRequest(PathString PathBase, PathString Path, Endpoint? Endpoint);
+
+    private sealed record PathRules(RuleSet Rules, (string Rule, Predicate<string> IsMatch)[] Tests);
 }

@@ -1,3 +1,4 @@
+using Throttle.Core;
 using Throttle.Core.Limiters;
 using Throttle.Core.Outlines;
 using Throttle.Core.Rules;
@@ -34,6 +35,22 @@ internal sealed class RuleCoverage(ApplicationOutline outline)
     /// <summary>Whether a backslash at the start of a pattern says that the condition is meant to cover only a part.</summary>
     public static bool IsIntended(CompiledCondition condition) => condition.Source.Patterns.Any(pattern => pattern.StartsWith('\\'));
 
+    /// <summary>Returns the test of a normalized value under a rule's condition, and under those on the names in its braces.</summary>
+    public static Predicate<string> TestOf(Rule rule, CompiledCondition condition, IgnoredSpelling ignored)
+    {
+        var parameters = RuleView.ParametersOf([condition.Source]).ToList();
+        var ofParameters = rule.Match.Where(other => parameters.Contains(other.Attribute, StringComparer.OrdinalIgnoreCase)).ToList();
+        if (ofParameters.Count == 0)
+        {
+            return condition.IsMatch;
+        }
+
+        var ofPath = rule.Match.Where(other => other.Attribute == condition.Attribute && other.Kind == ConditionKind.Matches);
+        var bare = LimitBy.Unlimited(rule.Id) with { Limit = rule.Limit, Match = [.. ofPath, .. ofParameters] };
+        var compiled = new CompiledRule(Spelling.Of(bare, ignored), RuleView.OfAll([bare], index => [index])?[0], ignored);
+        return value => compiled.IsMatch(new Attributes(condition.Attribute, value).Ignoring(ignored));
+    }
+
     /// <summary>Returns a sentence for each rule that covers only some paths of a handler.</summary>
     public IEnumerable<string> FindPartial(RuleSet rules) => LimitsOf(rules).Select(FindPartial).OfType<string>();
 
@@ -63,7 +80,8 @@ internal sealed class RuleCoverage(ApplicationOutline outline)
             return null;
         }
 
-        var comparison = new Comparison(rule, ofPath, Compile(rule, AttributeNames.Method, outline.Ignored));
+        var ofMethod = Compile(rule, AttributeNames.Method, outline.Ignored);
+        var comparison = new Comparison(rule, attribute, TestOf(rule, ofPath, outline.Ignored), ofMethod);
         if (attribute == AttributeNames.Route)
         {
             return comparison.FindPartial(Routes, MustCover);
@@ -71,7 +89,7 @@ internal sealed class RuleCoverage(ApplicationOutline outline)
 
         var named =
             from pattern in ofPath.Source.Patterns.Take(MostPatternsWithValues)
-            from handler in Values.HandlersNamedBy(pattern, path => Serves(path, comparison.OfMethod))
+            from handler in Values.HandlersNamedBy(pattern, path => Serves(path, ofMethod))
             select Array.ConvertAll(handler, Spell);
         return comparison.FindPartial(Handlers, MustCover) ?? comparison.FindPartial(named, MustCoverValue);
     }
@@ -85,13 +103,12 @@ internal sealed class RuleCoverage(ApplicationOutline outline)
     /// <summary>A path with its example as rules see it: without a base, and behind each base.</summary>
     private sealed record SpelledPath(HandlerPath Path, string[] Examples);
 
-    /// <summary>A rule with its condition on the path or the route, and that on the method.</summary>
-    private sealed record Comparison(Rule Rule, CompiledCondition OfPath, CompiledCondition? OfMethod)
+    /// <summary>A rule with its test of the path or the route, and its condition on the method.</summary>
+    private sealed record Comparison(Rule Rule, string Attribute, Predicate<string> IsMatch, CompiledCondition? OfMethod)
     {
         public string? FindPartial(IEnumerable<SpelledPath[]> handlers, Func<HandlerPath, HandlerPath, bool> mustCover)
         {
-            Predicate<string> isMatch = OfPath.IsMatch;
-            Predicate<SpelledPath> isCovered = one => Array.Exists(one.Examples, isMatch);
+            Predicate<SpelledPath> isCovered = one => Array.Exists(one.Examples, IsMatch);
             foreach (var handler in handlers.Where(handler => handler.Length > 1 && Array.Exists(handler, isCovered)))
             {
                 var paths = handler.Where(one => Serves(one.Path, OfMethod)).ToLookup(one => isCovered(one), one => one.Path);
@@ -113,6 +130,6 @@ internal sealed class RuleCoverage(ApplicationOutline outline)
 
         private string SentenceOf(HandlerPath covered, List<string> missed) =>
             $"The rule '{Rule.Id}' covers the endpoint '{covered.Endpoint}' only in part: it matches '{covered.Pattern}', "
-            + $"but not {string.Join(" or ", missed)}. Add these patterns to its {OfPath.Attribute}, or name the rule on the endpoint";
+            + $"but not {string.Join(" or ", missed)}. Add these patterns to its {Attribute}, or name the rule on the endpoint";
     }
 }

@@ -19,11 +19,11 @@ internal sealed partial class ThrottleMiddleware(RequestDelegate next, ThrottleG
 
     public async Task InvokeAsync(HttpContext context)
     {
-        var (wasAuthenticated, wasRouted) = (IsAuthenticated(context), context.GetEndpoint() is not null);
+        var asked = new RewriteCheck.AskedRequest(context.Request.PathBase, context.Request.Path, context.GetEndpoint());
+        var (wasAuthenticated, wasRouted) = (IsAuthenticated(context), asked.Endpoint is not null);
         var hasBase = _options.PathBases.HasUntaken(context.Request);
-        var path = context.Request.Path;
         await gate.PassAsync(context, next).ConfigureAwait(false);
-        _rewrites.Run(context, path);
+        _rewrites.Run(context, asked);
         if (!wasAuthenticated && IsAuthenticated(context))
         {
             Warn(ref _isBeforeAuthentication, "UseAuthentication", AttributeNames.User);

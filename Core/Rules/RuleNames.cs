@@ -1,5 +1,6 @@
 using System.Globalization;
 using Throttle.Core.Limiters;
+using Throttle.Core.Rules.Matching;
 
 namespace Throttle.Core.Rules;
 
@@ -25,7 +26,7 @@ internal static class RuleNames
     /// <summary>Returns one sentence for each name that does not match the attribute that it looks like.</summary>
     public static IEnumerable<string> Warnings(Rule rule) =>
         from name in ReadBy(rule)
-        let mistake = MistakeOf(name) ?? HeaderMistakeOf(rule, name)
+        let mistake = MistakeOf(name) ?? ParameterMistakeOf(rule, name) ?? HeaderMistakeOf(rule, name)
         where mistake is not null
         select $"the name '{MakeVisible(name)}' {mistake}.";
 
@@ -34,6 +35,14 @@ internal static class RuleNames
         name => name is "domain" or "remote_address" or [':', ..] || name.StartsWith("request.", StringComparison.Ordinal));
 
     private static string MakeVisible(string name) => string.Concat(name.Select(c => IsInvisible(c) ? $"\\u{(int)c:X4}" : $"{c}"));
+
+    private static string? ParameterMistakeOf(Rule rule, string name)
+    {
+        var similar = RuleView.ParametersOf(rule.Match).Where(other => other.Equals(name, StringComparison.OrdinalIgnoreCase)).ToList();
+        return similar is [var first, ..] && !similar.Contains(name)
+            ? $"never matches the attribute '{first}' of its path; names are case-sensitive"
+            : null;
+    }
 
     private static string? HeaderMistakeOf(Rule rule, string name)
     {

@@ -11,6 +11,7 @@ namespace Throttle.Core.Rules.Matching;
 internal sealed class PathView(string attribute, IEnumerable<string> patterns)
 {
     private readonly PathTemplate[] _templates = [.. patterns.Select(pattern => new PathTemplate(pattern))];
+    private readonly int _mostParameters = patterns.Max(pattern => (int?)new PathTemplate(pattern).Parameters.Count()) ?? 0;
 
     public string Attribute => attribute;
 
@@ -57,21 +58,27 @@ internal sealed class PathView(string attribute, IEnumerable<string> patterns)
 
     private string? ReadFirstMatch(in Attributes request, List<(string Name, string Value)> parameters)
     {
+        var enough = parameters.Count + _mostParameters;
+
         // The first parameter of a name counts. In /{tenant}/**, it must not be the base.
         if (request.Spellings.HasFlag(OtherSpellings.FixedBase) && request.Aliases is [_, var second, ..] && second.Name == attribute)
         {
             ReadLoosely(second.Value, request, parameters);
         }
 
+        // A later alias may match a pattern with a parameter that the first match lacks.
+        string? first = null;
         foreach (var (name, alias) in request.Aliases)
         {
-            if (name == attribute && ReadLoosely(alias, request, parameters) is { } read)
+            var read = name == attribute ? ReadLoosely(alias, request, parameters) : null;
+            first ??= read;
+            if (first is not null && parameters.Count >= enough)
             {
-                return read;
+                break;
             }
         }
 
-        return request.Find(attribute) is { } path ? ReadLoosely(path, request, parameters) : null;
+        return first ?? (request.Find(attribute) is { } path ? ReadLoosely(path, request, parameters) : null);
     }
 
     private string? ReadLoosely(string path, in Attributes request, List<(string Name, string Value)> parameters)

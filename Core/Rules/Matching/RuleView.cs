@@ -28,6 +28,9 @@ internal sealed class RuleView
     /// <summary>The attributes that the rule reads, and that a pattern can supply.</summary>
     public string[] Parameters { get; }
 
+    /// <summary>Whether a parameter chooses the plan, and no key has its case. Other cases of it then belong to the same caller.</summary>
+    private bool HasPlansInAnyCase { get; init; }
+
     /// <summary>Returns the view of each rule, which is null for most; null if all are.</summary>
     /// <param name="rules">Valid rules.</param>
     /// <param name="chainOf">
@@ -80,6 +83,11 @@ internal sealed class RuleView
             Replace(all, condition.Attribute, MatchingAliasOf(condition, request), request);
         }
 
+        if (HasPlansInAnyCase)
+        {
+            RespellPlan(all, request);
+        }
+
         return request.WithValues([.. all]);
     }
 
@@ -104,7 +112,11 @@ internal sealed class RuleView
             where Spelling.IsMethod(name)
             from condition in matches[name]
             select new CompiledCondition(condition with { Patterns = [.. condition.Patterns.Select(text => text.ToUpperInvariant())] });
-        return new(parameters, [.. paths], [.. methods], rule.Plans);
+        var keepsCase = rule.Key.Any(part => part.Attribute == rule.Plans?.By && part.Normalize("A") != part.Normalize("a"));
+        return new(parameters, [.. paths], [.. methods], rule.Plans)
+        {
+            HasPlansInAnyCase = rule.Plans is { } plans && parameters.Contains(plans.By) && !keepsCase,
+        };
     }
 
     private static PathView? ViewOfPlans(Rule rule, string path) =>
@@ -162,6 +174,17 @@ internal sealed class RuleView
         }
 
         return false;
+    }
+
+    private void RespellPlan(List<(string Name, string Value)> all, in Attributes request)
+    {
+        var name = _plans!.By;
+        var anyCase = request.Spellings.HasFlag(OtherSpellings.PathCase) || request.Ignores.HasFlag(IgnoredSpelling.PathCase);
+        if (anyCase && request.Find(name) is null && all.Find(item => item.Name == name).Value is { } value)
+        {
+            var plan = _plans.All.FirstOrDefault(plan => plan.Value.Equals(value, StringComparison.OrdinalIgnoreCase));
+            Replace(all, name, plan?.Value, request);
+        }
     }
 
     private Plan? PlanNamedBy(string name, string value) =>

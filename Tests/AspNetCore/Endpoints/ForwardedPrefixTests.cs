@@ -197,6 +197,28 @@ public sealed class ForwardedPrefixTests
         app.AssertLogged(warning);
     }
 
+    [Theory]
+    [InlineData("/shop/login", "misses requests for '/login', because later middleware")]
+    [InlineData("/login", null)]
+    public async Task Middleware_BeforeTheForwardedHeaders_IsNamedIfARuleNeedsThePrefix(string pattern, string? warning)
+    {
+        await using var app = await StartAsync(Twice("path", pattern), after: Build);
+
+        await app.StatusesAsync(2, "/login", Header, "/shop");
+
+        app.AssertLogged(warning);
+    }
+
+    [Fact]
+    public async Task Trust_WithoutTheForwardedHeaders_IsNamed()
+    {
+        await using var app = await StartAsync(Twice("path", "/**"), configure: Trust);
+
+        await app.StatusesAsync(2, "/", Header, "/shop");
+
+        app.AssertLogged("Call UseForwardedHeaders");
+    }
+
     private static void Trust(ThrottleMiddlewareOptions options) => options.TrustsForwardedPrefix = true;
 
     private static async Task<TemplateApp> StartBehindProxyAsync(Rule[] rules, Action<ThrottleMiddlewareOptions>? configure = null)

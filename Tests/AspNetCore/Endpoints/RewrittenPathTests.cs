@@ -1,7 +1,11 @@
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Rewrite;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.FileProviders;
+using Throttle.AspNetCore.Requests;
 using Throttle.Core.Rules;
+using Throttle.Tests.AspNetCore.Templates;
 using static Throttle.Tests.AspNetCore.Endpoints.SiteApp;
 
 namespace Throttle.Tests.AspNetCore.Endpoints;
@@ -13,10 +17,10 @@ public sealed class RewrittenPathTests
     private const string Free = "200 200 200";
 
     [Theory]
-    [InlineData("/old", "/old", true, Limited, "but not the new path for '/new'")]
-    [InlineData("/old", "/shop/OLD", true, Limited, "but not the new path for '/new'")]
-    [InlineData("/shop/old", "/old", true, Limited, "but not the new path for '/new'")]
-    [InlineData("/old", "/old", false, Limited, "but not the new path for '/new'")]
+    [InlineData("/old", "/old", true, Limited, "but not the new path of '/new'")]
+    [InlineData("/old", "/shop/OLD", true, Limited, "but not the new path of '/new'")]
+    [InlineData("/shop/old", "/old", true, Limited, "but not the new path of '/new'")]
+    [InlineData("/old", "/old", false, Limited, "but not the new path of '/new'")]
     [InlineData("\\/old", "/old", true, Limited, null)]
     [InlineData("/new", "/old", true, Limited, null)]
     [InlineData("/new", "/shop/old", true, Limited, null)]
@@ -49,9 +53,10 @@ public sealed class RewrittenPathTests
     }
 
     [Theory]
-    [InlineData("/docs/", "/docs/", "but not the new path.")]
+    [InlineData("/docs/", "/docs/", "but not the new path of a folder's default file")]
     [InlineData("/docs/**", "/docs/", null)]
     [InlineData("/app/**", "/app/a/b/c", null)]
+    [InlineData("/docs/*.html", "/docs/", null)]
     public async Task Rule_ForAFolderOrAFallback_Counts(string pattern, string path, string? warning)
     {
         var root = Directory.CreateTempSubdirectory("throttle-files-");
@@ -75,6 +80,30 @@ public sealed class RewrittenPathTests
         {
             root.Delete(recursive: true);
         }
+    }
+
+    [Theory]
+    [InlineData("/")]
+    [InlineData("/*.html")]
+    public async Task Fallback_ForTheRoot_IsNotTakenForARewrite(string pattern)
+    {
+        await using var app = await TemplateApp.StartAsync(
+            services => services.AddThrottle(Twice("path", pattern)).AddThrottleMiddleware(),
+            app =>
+            {
+                app.UseThrottle();
+
+                // MapFallbackToFile does this before it sends the file.
+                app.MapFallback(context =>
+                {
+                    context.Request.Path = "/index.html";
+                    context.SetEndpoint(null);
+                    return Task.CompletedTask;
+                });
+            });
+
+        Assert.Equal("200", await app.AskAsync("/"));
+        app.AssertLogged(null);
     }
 
     [Theory]

@@ -217,15 +217,25 @@ public sealed class SameHandlerTests
     [Theory]
     [InlineData("/Orders/Details/7", "ip")]
     [InlineData("/Orders/Details/{id}", "id")]
-    [InlineData("/**", "path")]
-    public async Task Value_InThePathOrInTheQuery_IsOneKey(string pattern, string key)
+    [InlineData("/Orders/Details/{id}", "path")]
+    [InlineData("/Orders/Details /Orders/Details/{id}", "id")]
+    public async Task Value_InThePathOrInTheQuery_IsOneKey(string patterns, string key)
     {
-        await using var app = await StartAsync(Twice("path", pattern, key));
+        await using var app = await StartAsync(Twice("path", "", key) with { Match = [new("path", [.. patterns.Split(' ')])] });
 
         Assert.Equal(
             Shared,
             await app.AskAsync("/Orders/Details?id=7", "/Orders/Details/7?id=8", "/orders/details/?ID=007&id=8", "/Orders/Details/7"));
         Assert.Equal("200 200", await app.AskAsync("/Orders/Details?id=8", "/Orders/Details?id=.."));
+    }
+
+    [Fact]
+    public async Task Value_InTheQueryUnderARuleForTheBarePath_CountsOnlyThere()
+    {
+        await using var app = await StartAsync(Twice("path", "/**", "path"));
+
+        Assert.Equal("200 200 429", await app.AskAsync("/Orders/Details", "/Orders/Details?id=7", "/Orders/Details?id=8"));
+        Assert.Equal("200 200 429", await app.StatusesAsync(3, "/Orders/Details/7"));
     }
 
     [Fact]
@@ -257,6 +267,43 @@ public sealed class SameHandlerTests
         await using var app = await StartAsync(rule);
 
         Assert.Equal($"{Shared} 200", await app.AskAsync("/api/Values", "/api/VALUES", "/api/values", "/api/vaLues", "/rest/dual"));
+    }
+
+    [Theory]
+    [InlineData("Privacy", "/Home/Privacy")]
+    [InlineData("privacy", "/Home/Privacy")]
+    [InlineData("privacy", "/HOME/PRIVACY")]
+    public async Task Exemption_OfTheTextOfARoute_HoldsInLowerCaseOrAsTheClientWritesIt(string exempt, string path)
+    {
+        var general = Twice("path", "/Home/{part}");
+        var exception = general with { Id = "free", Match = [.. general.Match, new("part", exempt)], InsteadOf = [general.Id] };
+        Rule[][] forms =
+        [
+            [general with { Match = [.. general.Match, Condition.Not("part", exempt)] }],
+            [general, exception with { Limit = new UnlimitedSpec() }],
+        ];
+        foreach (var rules in forms)
+        {
+            await using var app = await StartAsync(general);
+            await app.Rules.ReplaceAsync(rules);
+
+            Assert.Equal("200 200 200", await app.StatusesAsync(3, path));
+        }
+    }
+
+    [Theory]
+    [InlineData("id|lower", "/goods/BAD", "429 429 429")]
+    [InlineData("ip", "/goods/Bad", "429 429 429")]
+    [InlineData("id", "/goods/BAD", "200 200 429")]
+    [InlineData("id|lower", "/goods/FREE", "200 200 429")]
+    [InlineData("id|lower", "/goods/free", "200 200 200")]
+    [InlineData("ip", "/goods/Export", "429 429 429")]
+    public async Task Plan_ByAParameter_HoldsInAnyCaseUnlessTheKeyKeepsIt(string key, string path, string statuses)
+    {
+        var plans = new Plans("id", [new("bad", new BlockSpec()), new("Export", new BlockSpec()), new("free", new UnlimitedSpec())]);
+        await using var app = await StartAsync(Twice("path", "/goods/{id}", key) with { Plans = plans });
+
+        Assert.Equal(statuses, await app.StatusesAsync(3, path));
     }
 
     [Fact]

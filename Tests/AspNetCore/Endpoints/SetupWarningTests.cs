@@ -193,6 +193,24 @@ public sealed class SetupWarningTests
         app.AssertLogged(warning);
     }
 
+    [Theory]
+    [InlineData("part", "Admin", null)]
+    [InlineData("part", "Home", "it matches '/Home/Index', but not '/'")]
+    public async Task Rule_WithAConditionOnAParameter_IsComparedWithIt(string name, string value, string? warning)
+    {
+        await using var app = await StartAsync(Twice("path", "") with { Match = [new("path", "/{part}/**"), new(name, value)] });
+
+        app.AssertLogged(warning);
+    }
+
+    [Fact]
+    public async Task Parameter_InAnotherCase_IsNamedAtTheStart()
+    {
+        await using var app = await StartAsync(Twice("path", "") with { Match = [new("path", "/t/{id}"), Condition.Not("Id", "7")] });
+
+        app.AssertLogged("the name 'Id' never matches the attribute 'id' of its path");
+    }
+
     [Fact]
     public async Task Rule_ThatNamesAValueInEachRoute_LogsNothing()
     {
