@@ -23,6 +23,7 @@ internal sealed partial class EndpointForm
     private readonly bool _hasDefaults;
     private readonly RouteLiterals _literals;
     private readonly QueriedValue? _queried;
+    private readonly PageHandlers? _handlers;
 
     private EndpointForm(RouteEndpoint endpoint)
     {
@@ -40,7 +41,8 @@ internal sealed partial class EndpointForm
         _defaults = [.. _pattern.PathSegments.Select(DefaultOf)];
         _hasDefaults = Array.Exists(_defaults, value => value is not null);
         _literals = new(_pattern, FixedValueOf);
-        _queried = QueriedValue.Of(endpoint);
+        _handlers = PageHandlers.Of(endpoint);
+        _queried = QueriedValue.Of(endpoint, choosesHandler: _handlers is not null);
         UnusedParameter = UnusedParameterOf(endpoint);
         HasOwnHead = HasOwnHeadHandler(endpoint.Metadata);
         MayForward = _pattern.Parameters.Any(parameter => parameter.IsCatchAll)
@@ -57,6 +59,9 @@ internal sealed partial class EndpointForm
 
     /// <summary>The optional parameter at the end of the route, if it is that of an action which does not bind it.</summary>
     public string? UnusedParameter { get; }
+
+    /// <summary>Whether the last segment of the route makes no further path of one handler.</summary>
+    public bool EndsWithoutValue => UnusedParameter is not null || _handlers is not null;
 
     /// <summary>Whether <see cref="PlainPathOf"/> can differ from the path of a request.</summary>
     public bool HasOtherPaths => _typed.Length > 0 || _hasDefaults || _queried is not null || UnusedParameter is not null;
@@ -113,7 +118,7 @@ internal sealed partial class EndpointForm
         var isAction = endpoint.Metadata.GetMetadata<ControllerActionDescriptor>() is { AttributeRouteInfo: null };
         return isAction
             && endpoint.RoutePattern.PathSegments is [.., { Parts: [RoutePatternParameterPart { IsOptional: true } last] }]
-            && HandlerParameters.TypeOf(endpoint, last.Name) is null
+            && !HandlerParameters.ReadsRoute(endpoint, last.Name)
                 ? last.Name
                 : null;
     }
@@ -164,7 +169,7 @@ internal sealed partial class EndpointForm
             segments[i + 1] = PlainSegmentOf(_pattern.PathSegments[i], request.RouteValues, forms) ?? segments[i + 1];
         }
 
-        var count = UnusedParameter is null ? segments.Count : _pattern.PathSegments.Count;
+        var count = HasUnusedValue(request) ? _pattern.PathSegments.Count : segments.Count;
         return new(string.Join('/', segments.Take(count)));
     }
 
@@ -178,8 +183,11 @@ internal sealed partial class EndpointForm
             }
         }
 
-        return UnusedParameter is null || request.RouteValues[UnusedParameter] is null || !request.Path.HasValue;
+        return !HasUnusedValue(request) || !request.Path.HasValue;
     }
+
+    private bool HasUnusedValue(HttpRequest request) =>
+        UnusedParameter is null ? _handlers?.LackThatOf(request) == true : request.RouteValues[UnusedParameter] is not null;
 
     /// <returns>Null if the segment has no typed value.</returns>
     private static string? PlainSegmentOf(

@@ -14,7 +14,7 @@ internal static class EndpointPaths
     public static IEnumerable<HandlerPath> Of(RouteEndpoint endpoint)
     {
         var form = EndpointForm.Of(endpoint)!;
-        var segments = endpoint.RoutePattern.PathSegments.SkipLast(form.UnusedParameter is null ? 0 : 1).ToList();
+        var segments = endpoint.RoutePattern.PathSegments.SkipLast(form.EndsWithoutValue ? 1 : 0).ToList();
         yield return Of(endpoint, form, segments);
         while (segments is [.., { Parts: [RoutePatternParameterPart last] }] && MayBeMissing(last, form))
         {

@@ -12,21 +12,25 @@ namespace Throttle.AspNetCore.Endpoints;
 internal static class HandlerParameters
 {
     /// <summary>Returns the type to which a route value is bound; null if the handler has no such parameter or property.</summary>
-    public static Type? TypeOf(Endpoint endpoint, string name) => Find(endpoint, name)?.Type;
+    public static Type? TypeOf(Endpoint endpoint, string name) => AllOf(endpoint, name).FirstOrDefault()?.Type;
 
     /// <summary>Whether the handler takes a route value from the query, if the path lacks it.</summary>
-    public static bool MayQuery(Endpoint endpoint, string name) => Find(endpoint, name)?.HasAnySource == true;
+    public static bool MayQuery(Endpoint endpoint, string name) => AllOf(endpoint, name).Any(bound => bound.Source is null);
 
-    private static BoundValue? Find(Endpoint endpoint, string name)
+    /// <summary>Whether the handler may take a value from the path. It does not if it binds that name only from the query.</summary>
+    public static bool ReadsRoute(Endpoint endpoint, string name) =>
+        AllOf(endpoint, name).Any(bound => bound.Source != BindingSource.Query);
+
+    private static IEnumerable<BoundValue> AllOf(Endpoint endpoint, string name)
     {
         var all = endpoint.Metadata.GetMetadata<ActionDescriptor>() is { } action ? OfAction(action) : OfDelegate(endpoint);
-        return all.FirstOrDefault(bound => name.Equals(bound.Name, StringComparison.OrdinalIgnoreCase));
+        return all.Where(bound => name.Equals(bound.Name, StringComparison.OrdinalIgnoreCase));
     }
 
     private static IEnumerable<BoundValue> OfDelegate(Endpoint endpoint) =>
         from bound in endpoint.Metadata.GetOrderedMetadata<IParameterBindingMetadata>()
         let fromRoute = bound.ParameterInfo.GetCustomAttributes(inherit: true).OfType<IFromRouteMetadata>().FirstOrDefault()
-        select new BoundValue(fromRoute?.Name ?? bound.Name, bound.ParameterInfo.ParameterType, HasAnySource: false);
+        select new BoundValue(fromRoute?.Name ?? bound.Name, bound.ParameterInfo.ParameterType, BindingSource.Path);
 
     private static IEnumerable<BoundValue> OfAction(ActionDescriptor action)
     {
@@ -36,7 +40,7 @@ internal static class HandlerParameters
         [
             .. from bound in all
                let binding = bound.BindingInfo
-               select new BoundValue(binding?.BinderModelName ?? bound.Name, bound.ParameterType, binding?.BindingSource is null),
+               select new BoundValue(binding?.BinderModelName ?? bound.Name, bound.ParameterType, binding?.BindingSource),
         ];
         return own.Concat(own.SelectMany(PropertiesOf));
     }
@@ -46,8 +50,9 @@ internal static class HandlerParameters
         from property in model.Type.GetProperties(BindingFlags.Public | BindingFlags.Instance)
         let attributes = property.GetCustomAttributes(inherit: true)
         let fromRoute = attributes.OfType<IFromRouteMetadata>().FirstOrDefault()
-        let hasAnySource = model.HasAnySource && attributes.OfType<IBindingSourceMetadata>().All(source => source.BindingSource is null)
-        select new BoundValue(fromRoute?.Name ?? property.Name, property.PropertyType, hasAnySource);
+        let source = attributes.OfType<IBindingSourceMetadata>().FirstOrDefault()?.BindingSource ?? model.Source
+        select new BoundValue(fromRoute?.Name ?? property.Name, property.PropertyType, source);
 
-    private sealed record BoundValue(string Name, Type Type, bool HasAnySource);
+    /// <summary>A parameter or a property. Without a source, it takes its value from the form, the route or the query.</summary>
+    private sealed record BoundValue(string Name, Type Type, BindingSource? Source);
 }

@@ -1,5 +1,4 @@
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Mvc.RazorPages;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Routing.Patterns;
 
@@ -14,7 +13,9 @@ internal sealed class QueriedValue(string name, int place, Func<string, string>?
     private const int MostLength = 1_000;
 
     /// <summary>Returns that of an endpoint; null if it has none.</summary>
-    public static QueriedValue? Of(RouteEndpoint endpoint)
+    /// <param name="endpoint">The endpoint.</param>
+    /// <param name="choosesHandler">Whether the value is the name of a page's handler.</param>
+    public static QueriedValue? Of(RouteEndpoint endpoint, bool choosesHandler)
     {
         var segments = endpoint.RoutePattern.PathSegments;
         if (segments is not [.., { Parts: [RoutePatternParameterPart { IsOptional: true } last] }])
@@ -22,8 +23,6 @@ internal sealed class QueriedValue(string name, int place, Func<string, string>?
             return null;
         }
 
-        var choosesHandler = last.Name.Equals("handler", StringComparison.OrdinalIgnoreCase)
-            && endpoint.Metadata.GetMetadata<PageActionDescriptor>() is not null;
         if (!choosesHandler && !HandlerParameters.MayQuery(endpoint, last.Name))
         {
             return null;
@@ -35,7 +34,8 @@ internal sealed class QueriedValue(string name, int place, Func<string, string>?
     /// <summary>Returns the path that has the value of the query; null if the path has its own, or could not spell it.</summary>
     public PathString? AddTo(PathString path, HttpRequest request)
     {
-        if (!request.QueryString.HasValue || request.Query[name] is not [{ Length: > 0 } written, ..])
+        var lacksValue = request.QueryString.HasValue && request.RouteValues[name] is null;
+        if (!lacksValue || request.Query[name] is not [{ Length: > 0 } written, ..])
         {
             return null;
         }

@@ -161,7 +161,8 @@ public sealed class ForwardedPrefixTests
     [InlineData("/t/{tenant}/**", "/t/one/x", "/beta", null)]
     [InlineData("/**/{tenant}/x", "/t/one/x", "/beta", null)]
     [InlineData("/{area}/{tenant}/**/x", "/t/one/x", "/beta", null)]
-    public async Task Parameter_ThatMayBeMeantForThePrefix_IsNamedAtASecondPrefix(string pattern, string path, string second, string? warning)
+    public async Task Parameter_ThatMayBeMeantForThePrefix_IsNamedAtASecondPrefix(
+        string pattern, string path, string second, string? warning)
     {
         await using var app = await StartBehindProxyAsync([Twice("path", pattern, "tenant")]);
 

@@ -149,6 +149,7 @@ public sealed class SameHandlerTests
         "/g/1f8fad5b-d9cb-469f-a165-70867728950e")]
     [InlineData("/typed/{number}/x", "/typed/7/x", "/typed/007/x", "/typed/%207/x", "/typed/70/x")]
     [InlineData("/unused/{number}", "/Orders/Details/7", "/Orders/Details/0x7", "/orders/details/07/", "/Orders/Details/8")]
+    [InlineData("/unused/{number}", "/Orders/Find?id=7", "/Orders/Find/1?id=7", "/Orders/Find/2?id=7", "/Home/Privacy")]
     [InlineData("/unused/{number}", "/Account/Login", "/Account/Login/1", "/Account/Login/2", "/Home/Privacy")]
     public async Task TypedValue_InAnySpelling_IsOneKey(string route, string plain, string second, string third, string other)
     {

@@ -20,6 +20,8 @@ public static class Site
     public sealed class OrdersController : Controller
     {
         public string Details(int? id) => $"order {id}";
+
+        public string Find([FromQuery] int? id) => $"order {id}";
     }
 
     [ApiController]

@@ -36,6 +36,20 @@ public sealed class RazorPageTests
         Assert.Equal(runs, await RunAsync(site, "GET /signup", "sign-up-form"));
     }
 
+    [Theory]
+    [InlineData("/account", "save", "POST /account/other", "POST /account/preview", "POST /account/export", "export")]
+    [InlineData("/account/export", "export", "POST /account?handler=EXPORT", "POST /Account/Export", "POST /account", "save")]
+    public async Task Handler_InThePathOrInTheQuery_CountsAsTheOneThatRuns(
+        string path, string handler, string first, string second, string ofOther, string other)
+    {
+        await using var site = await StartAsync(LimitedSite.RuleOf("account", "POST", path, "ip", "path"));
+
+        Assert.Equal(Limit, await RunAsync(site, first, handler));
+        Assert.Equal(0, await RunAsync(site, second, handler));
+        Assert.Equal(Requests, await RunAsync(site, ofOther, other));
+        Assert.DoesNotContain(site.Warnings, line => line.Contains("'account'", StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task Head_OfAPageWithOnHead_IsNotCountedAsGet()
     {

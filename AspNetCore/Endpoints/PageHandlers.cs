@@ -1,0 +1,28 @@
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc.RazorPages;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.AspNetCore.Routing.Patterns;
+
+namespace Throttle.AspNetCore.Endpoints;
+
+/// <summary>The handlers of a Razor page whose route ends in <c>{handler?}</c>.</summary>
+internal sealed class PageHandlers(CompiledPageActionDescriptor page)
+{
+    private const string Parameter = "handler";
+    private const StringComparison AnyCase = StringComparison.OrdinalIgnoreCase;
+
+    /// <summary>Returns those of an endpoint; null if it is no such page.</summary>
+    public static PageHandlers? Of(RouteEndpoint endpoint)
+    {
+        var endsInHandler = endpoint.RoutePattern.PathSegments is [.., { Parts: [RoutePatternParameterPart { IsOptional: true } last] }]
+            && last.Name.Equals(Parameter, AnyCase);
+        return endsInHandler && endpoint.Metadata.GetMetadata<CompiledPageActionDescriptor>() is { } page ? new(page) : null;
+    }
+
+    /// <summary>Whether the path names a handler that the page lacks for this method. The page then runs its default handler.</summary>
+    public bool LackThatOf(HttpRequest request) => request.RouteValues[Parameter] is string name
+        && !page.HandlerMethods.Any(handler => name.Equals(handler.Name, AnyCase) && Serves(handler.HttpMethod, request.Method));
+
+    private static bool Serves(string ofHandler, string method) =>
+        ofHandler.Equals(method, AnyCase) || (HttpMethods.IsHead(method) && HttpMethods.IsGet(ofHandler));
+}
