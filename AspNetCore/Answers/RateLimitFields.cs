@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using Microsoft.AspNetCore.Http;
 using Throttle.Core;
+using Throttle.Core.Engine;
 using Throttle.Core.Rules;
 using Throttle.Core.Time;
 
@@ -47,11 +48,15 @@ public static class RateLimitFields
         var others = 0;
         for (var i = 0; i < decisions.Length; i++)
         {
-            foreach (var rule in decisions[i].Rules)
+            var rules = decisions[i].Rules;
+            for (var place = 0; place < rules.Count; place++)
             {
+                var rule = rules[place];
+
                 // A client would wait for an exhausted rule, although another one pays for it.
                 if (rule is { PaidBy: null, Rule: { Mode: RuleMode.Enforce, Limit.HasBuckets: true } }
                     && !IsIn(decisions[(i + 1)..], rule.Rule)
+                    && !HasStricterBucket(decisions[i], place)
                     && (ReferenceEquals(rule.Rule, decisions[i].Rule) || others++ < MaxOthers))
                 {
                     AppendMember(policies ??= new(), Policies.GetValue(rule.Rule, Policy));
@@ -99,6 +104,31 @@ public static class RateLimitFields
         }
 
         headers["X-RateLimit-Reset"] = Seconds(reset).ToString(CultureInfo.InvariantCulture);
+    }
+
+    /// <summary>A request can count in several buckets of one rule. Their answers stand together, and only one is shown.</summary>
+    private static bool HasStricterBucket(Decision decision, int place)
+    {
+        var rules = decision.Rules;
+        var own = rules[place];
+        var start = place;
+        while (start > 0 && rules[start - 1].Rule.Id == own.Rule.Id)
+        {
+            start--;
+        }
+
+        for (var i = start; i < rules.Count && rules[i].Rule.Id == own.Rule.Id; i++)
+        {
+            var other = rules[i];
+            var isShown = i != place && other is { PaidBy: null, Error: null, Rule.Limit.HasBuckets: true };
+            var isStricter = i < place ? !DecisionMaker.IsMoreDecisive(own, other) : DecisionMaker.IsMoreDecisive(other, own);
+            if (isShown && isStricter)
+            {
+                return true;
+            }
+        }
+
+        return false;
     }
 
     private static bool IsIn(ReadOnlySpan<Decision> decisions, Rule rule)

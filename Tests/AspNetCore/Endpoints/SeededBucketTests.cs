@@ -74,6 +74,18 @@ public sealed class SeededBucketTests
         Assert.Equal("200 429", await app.StatusesAsync(2, "/login"));
     }
 
+    [Fact]
+    public async Task Request_InTwoBuckets_ShowsTheStricterOneInItsHeaders()
+    {
+        await using var app = await StartAsync(Twice("path", "/**", "path"), Build);
+        await app.AskAsync("POST /items/07");
+
+        using var answer = await app.SendAsync("/items/07");
+
+        Assert.Equal("\"twice\";r=0;t=3600", Assert.Single(answer.Headers.GetValues("RateLimit")));
+        Assert.Equal("\"twice\";q=2;w=3600", Assert.Single(answer.Headers.GetValues("RateLimit-Policy")));
+    }
+
     private static void Build(WebApplication app)
     {
         app.UseForwardedHeaders(new() { ForwardedHeaders = ForwardedHeaders.All });
