@@ -10,6 +10,7 @@ namespace Throttle.AspNetCore.Endpoints;
 /// <param name="normalize">Gives it one spelling; null if each text is another value.</param>
 internal sealed class QueriedValue(string name, int place, Func<string, string>? normalize)
 {
+    // With its escapes, a longer value could exceed the length of an alias.
     private const int MostLength = 1_000;
 
     /// <summary>Returns that of an endpoint; null if it has none.</summary>
@@ -31,7 +32,7 @@ internal sealed class QueriedValue(string name, int place, Func<string, string>?
         return new(last.Name, segments.Count - 1, RouteValueForms.Of(last, HandlerParameters.TypeOf(endpoint, last.Name)));
     }
 
-    /// <summary>Returns the path that has the value of the query; null if the path has its own, or could not spell it.</summary>
+    /// <summary>Returns the path that has the value of the query; null if the path has its own.</summary>
     public PathString? AddTo(PathString path, HttpRequest request)
     {
         var lacksValue = request.QueryString.HasValue && request.RouteValues[name] is null;
@@ -41,13 +42,15 @@ internal sealed class QueriedValue(string name, int place, Func<string, string>?
         }
 
         var start = (path.Value ?? "").TrimEnd('/');
-        var value = normalize?.Invoke(written) ?? written;
-        var isSegment = value is not ("." or "..") && value.Length <= MostLength && !value.Contains('/', StringComparison.Ordinal);
-        if (!isSegment || start.AsSpan().Count('/') != place)
-        {
-            return null;
-        }
+        return start.AsSpan().Count('/') == place ? new PathString($"{start}/{SegmentOf(written)}") : default(PathString?);
+    }
 
-        return new PathString($"{start}/{value}");
+    private string SegmentOf(string written)
+    {
+        var value = normalize?.Invoke(written) ?? written;
+        value = value[..Math.Min(value.Length, MostLength)];
+        return value is "." or ".."
+            ? value.Replace(".", "%2E", StringComparison.Ordinal)
+            : value.Replace("/", "%2F", StringComparison.Ordinal);
     }
 }

@@ -230,6 +230,18 @@ public sealed class SameHandlerTests
         Assert.Equal("200 200", await app.AskAsync("/Orders/Details?id=8", "/Orders/Details?id=.."));
     }
 
+    [Theory]
+    [InlineData("a/b")]
+    [InlineData("..")]
+    [InlineData(".")]
+    public async Task Value_ThatNoPathCouldSpell_StillCounts(string value)
+    {
+        await using var app = await StartAsync(Twice("path", "/Orders/Details/{id}", "id"));
+
+        Assert.Equal("200 200 429", await app.StatusesAsync(3, $"/Orders/Details?id={value}"));
+        Assert.Equal("200 200 429", await app.StatusesAsync(3, $"/Orders/Details?id={new string('/', 4_000)}{value}"));
+    }
+
     [Fact]
     public async Task Value_InTheQueryUnderARuleForTheBarePath_CountsOnlyThere()
     {
