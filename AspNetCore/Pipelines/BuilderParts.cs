@@ -3,6 +3,7 @@ using System.Reflection;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Builder.Extensions;
 using Microsoft.AspNetCore.Http;
+using Throttle.AspNetCore.Requests;
 using static System.Diagnostics.CodeAnalysis.DynamicallyAccessedMemberTypes;
 
 namespace Throttle.AspNetCore.Pipelines;
@@ -28,7 +29,7 @@ internal static class BuilderParts
         typeof(UseWhenExtensions),
     ];
 
-    /// <summary>Returns each part in the order of the calls: a prefix, the options of a branch, or a handler.</summary>
+    /// <summary>Returns each part in the order of the calls: a prefix, the options of a branch, a handler, or our own type.</summary>
     public static IEnumerable<object> Of(IApplicationBuilder builder) => Find(builder, new(ReferenceEqualityComparer.Instance));
 
     /// <summary>Returns the value of a field; null if a Native AOT program knows the field, but has no code to read it.</summary>
@@ -65,6 +66,11 @@ internal static class BuilderParts
         if (OwnerOf(part) == typeof(UsePathBaseExtensions))
         {
             return values.OfType<object>().Where(value => value is PathString);
+        }
+
+        if (values.OfType<Type>().Contains(typeof(ThrottleMiddleware)))
+        {
+            return [typeof(ThrottleMiddleware)];
         }
 
         // Outside a WebApplication, and in its branches, UsePathBase passes the prefix as an argument to UseMiddleware.

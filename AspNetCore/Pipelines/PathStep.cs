@@ -13,6 +13,9 @@ internal sealed record PathStep(PathString Prefix, List<PathStep>? Branch = null
     /// <summary>Whether the branch chooses an endpoint or a file by the path.</summary>
     public bool IsRouted { get; init; }
 
+    /// <summary>Whether the requests of the branch pass the middleware, before the branch or in it.</summary>
+    public bool IsLimited { get; init; }
+
     /// <summary>Returns the whole prefix of each <c>Map</c> whose branch gives all paths to one handler.</summary>
     public static IEnumerable<PathString> UnroutedPrefixesOf(List<PathStep> steps) => steps.SelectMany(step => step switch
     {

@@ -4,6 +4,7 @@ using System.Runtime.CompilerServices;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Builder.Extensions;
 using Microsoft.AspNetCore.Http;
+using Throttle.AspNetCore.Requests;
 using static System.Diagnostics.CodeAnalysis.DynamicallyAccessedMemberTypes;
 
 namespace Throttle.AspNetCore.Pipelines;
@@ -20,6 +21,8 @@ internal sealed class PipelineWalk(IEnumerable<object> before)
 
     private readonly HashSet<object> _seen = new(before, ReferenceEqualityComparer.Instance);
     private bool _isRouted;
+    private bool _isLimited;
+    private bool _hasLimitedBranch;
 
     /// <summary>The steps in the order in which a request passes them.</summary>
     public List<PathStep> Steps { get; } = [];
@@ -69,6 +72,7 @@ internal sealed class PipelineWalk(IEnumerable<object> before)
         if (StepOf(part) is { } step)
         {
             HasBranch |= !step.IsBase;
+            _hasLimitedBranch |= step.IsLimited;
 
             // Only a branch with steps of its own is worth a call of the application's condition.
             var matters = step.Prefix.HasValue || step.Branch is { Count: > 0 };
@@ -80,6 +84,8 @@ internal sealed class PipelineWalk(IEnumerable<object> before)
             return;
         }
 
+        // The builder shows our middleware by its type.
+        _isLimited |= part is ThrottleMiddleware || Equals(part, typeof(ThrottleMiddleware));
         _isRouted |= part.GetType().Namespace is "Microsoft.AspNetCore.Routing" or "Microsoft.AspNetCore.StaticFiles";
         var fields = FieldsOf(part.GetType());
         foreach (var field in fields.Where(IsStep).Concat(fields.Where(MayLeadOn)))
@@ -104,6 +110,7 @@ internal sealed class PipelineWalk(IEnumerable<object> before)
     {
         var walk = new PipelineWalk(_seen);
         walk.Follow(start);
-        return new(prefix, walk.Steps, condition) { IsRouted = walk._isRouted };
+        var isLimited = _isLimited || walk._isLimited || walk._hasLimitedBranch;
+        return new(prefix, walk.Steps, condition) { IsRouted = walk._isRouted, IsLimited = isLimited };
     }
 }

@@ -35,7 +35,8 @@ internal sealed class CoverageCheck(
         // The rules of a cluster may name the routes of other applications.
         var ownsRules = services.GetService<IThrottle>() is { AnswersAtOnce: true };
         var deadRoutes = ownsRules ? DeadRoutes.Find(rules, endpoints, options.Value) : [];
-        foreach (var warning in coverage.FindPartial(rules).Concat(deadRoutes))
+        var early = EarlyBranches.Find(rules, options.Value.EarlyBranches);
+        foreach (var warning in coverage.FindPartial(rules).Concat(deadRoutes).Concat(early))
         {
             log.Warn(warning);
         }

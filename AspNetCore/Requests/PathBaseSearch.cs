@@ -23,7 +23,14 @@ internal sealed class PathBaseSearch(IOptions<ThrottleMiddlewareOptions> options
     {
         options.Value.PathBases = PathBases.Of(walk.Steps);
         options.Value.Branches = [.. PathStep.UnroutedPrefixesOf(walk.Steps)];
-        if (walk.HasBranch && !RuntimeFeature.IsDynamicCodeSupported)
+
+        // A Native AOT program may hide a UseThrottle in a branch.
+        if (RuntimeFeature.IsDynamicCodeSupported)
+        {
+            var early = walk.Steps.Where(step => step is { IsBase: false, IsLimited: false, Prefix.HasValue: true });
+            options.Value.EarlyBranches = [.. early.Select(step => step.Prefix)];
+        }
+        else if (walk.HasBranch)
         {
             log.Inform("In a Native AOT program, Throttle finds the UsePathBase of a Map or MapWhen only if it is the first call in that "
                 + "branch. Otherwise, give a rule its paths both with and without that base");

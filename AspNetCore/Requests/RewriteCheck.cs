@@ -32,23 +32,13 @@ internal sealed class RewriteCheck(IOptions<ThrottleMiddlewareOptions> options, 
             return;
         }
 
-        var ofSent = PathsOf(context, sent ?? request.Path);
-        var ofNew = PathsOf(context, request.Path);
-        var ofAsked = PathsOf(context, asked);
-        foreach (var (rule, isMatch) in Of(rules).Tests)
+        var known = Of(rules);
+        var ofSent = sent is null ? [] : PathsOf(context, sent.Value);
+        ComparePatterns(known, new(PathsOf(context, asked), ofSent, PathsOf(context, request.Path)), target);
+        if (known.RuleByPath is { } byPath && context.GetEndpoint() is not null && asked.Path != request.Path)
         {
-            var matchesSent = sent is not null && ofSent.Exists(isMatch);
-            var matchesNew = ofNew.Exists(isMatch);
-            if (matchesSent && !matchesNew)
-            {
-                log.Warn($"The rule '{rule}' matches a path that middleware rewrites, but not the new path of {target}. "
-                    + "Clients can request that one, too, so add it to the rule's path");
-            }
-            else if (matchesNew && !matchesSent && !ofAsked.Exists(isMatch))
-            {
-                log.Warn($"The rule '{rule}' misses requests for {target}, because later middleware changes their path or its base. "
-                    + "Move UseThrottle behind that middleware, or add the old path to the rule");
-            }
+            log.Warn($"The rule '{byPath}' has a bucket for each old path that later middleware rewrites. "
+                + "Move UseThrottle behind that middleware");
         }
     }
 
@@ -72,6 +62,25 @@ internal sealed class RewriteCheck(IOptions<ThrottleMiddlewareOptions> options, 
     }
 
     private static bool AsksMatchingRules(HttpContext context) => NamedRules.OfEndpoint(context).Contains(null);
+
+    private void ComparePatterns(PathRules known, RequestPaths paths, string target)
+    {
+        foreach (var (rule, isMatch) in known.Tests)
+        {
+            var matchesSent = paths.Sent.Exists(isMatch);
+            var matchesNew = paths.New.Exists(isMatch);
+            if (matchesSent && !matchesNew)
+            {
+                log.Warn($"The rule '{rule}' matches a path that middleware rewrites, but not the new path of {target}. "
+                    + "Clients can request that one, too, so add it to the rule's path");
+            }
+            else if (matchesNew && !matchesSent && !paths.Asked.Exists(isMatch))
+            {
+                log.Warn($"The rule '{rule}' misses requests for {target}, because later middleware changes their path or its base. "
+                    + "Move UseThrottle behind that middleware, or add the old path to the rule");
+            }
+        }
+    }
 
     private List<string> PathsOf(HttpContext context, PathString path)
     {
@@ -107,11 +116,16 @@ internal sealed class RewriteCheck(IOptions<ThrottleMiddlewareOptions> options, 
             let condition = RuleCoverage.Compile(rule, AttributeNames.Path, _options.Ignored)
             where condition is not null && !RuleCoverage.IsIntended(condition.Value)
             select (rule.Id, RuleCoverage.TestOf(rule, condition.Value, _options.Ignored));
-        return _known = new(rules, [.. tests]);
+        var byPath = rules.Rules.FirstOrDefault(
+            rule => rule.Mode != RuleMode.Off && rule.Key.Any(part => part.Attribute == AttributeNames.Path));
+        return _known = new(rules, [.. tests], byPath?.Id);
     }
 
     /// <summary>The parts of a request that later middleware may change.</summary>
     internal readonly record struct AskedRequest(PathString PathBase, PathString Path, Endpoint? Endpoint);
 
-    private sealed record PathRules(RuleSet Rules, (string Rule, Predicate<string> IsMatch)[] Tests);
+    private sealed record PathRules(RuleSet Rules, (string Rule, Predicate<string> IsMatch)[] Tests, string? RuleByPath);
+
+    /// <summary>The paths of a request, each with and without its bases: for the rules, from the client, and at the end.</summary>
+    private sealed record RequestPaths(List<string> Asked, List<string> Sent, List<string> New);
 }

@@ -45,6 +45,12 @@ internal sealed class RuleCoverage(ApplicationOutline outline)
             return condition.IsMatch;
         }
 
+        // The examples are in lower case then.
+        if (ignored.HasFlag(IgnoredSpelling.PathCase))
+        {
+            ofParameters = ofParameters.ConvertAll(other => other with { Patterns = [.. other.Patterns.Select(Spelling.Fold)] });
+        }
+
         var ofPath = rule.Match.Where(other => other.Attribute == condition.Attribute && other.Kind == ConditionKind.Matches);
         var bare = LimitBy.Unlimited(rule.Id) with { Limit = rule.Limit, Match = [.. ofPath, .. ofParameters] };
         var compiled = new CompiledRule(Spelling.Of(bare, ignored), RuleView.OfAll([bare], index => [index])?[0], ignored);

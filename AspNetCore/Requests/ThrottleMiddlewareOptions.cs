@@ -116,6 +116,9 @@ public sealed class ThrottleMiddlewareOptions
     /// <summary>The prefixes of the branches that give all paths behind them to one handler.</summary>
     internal PathString[] Branches { get; set; } = [];
 
+    /// <summary>The prefixes of the branches whose requests do not pass the middleware.</summary>
+    internal PathString[] EarlyBranches { get; set; } = [];
+
     /// <summary>Whether the application's code adds attributes.</summary>
     internal bool HasAttributeCode => Attributes is not null || AttributesAsync is not null;
 

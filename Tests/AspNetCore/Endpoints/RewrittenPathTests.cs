@@ -45,6 +45,17 @@ public sealed class RewrittenPathTests
     }
 
     [Fact]
+    public async Task Rule_ByPathBeforeTheRewriter_IsNamed()
+    {
+        await using var app = await StartAsync(Twice("path", "/**", "path"), after: Rewrite);
+
+        await app.AskAsync("/new", "/shop/new");
+        Assert.False(app.Log.Contains("old path"));
+        await app.AskAsync("/old");
+        Assert.True(app.Log.Contains("The rule 'twice' has a bucket for each old path"));
+    }
+
+    [Fact]
     public async Task Exemption_ForTheOldPath_DoesNotHold()
     {
         await using var app = await StartAsync(Twice("path", "") with { Match = [Condition.Not("path", "/old")] }, Rewrite);

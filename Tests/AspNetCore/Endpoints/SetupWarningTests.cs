@@ -194,11 +194,13 @@ public sealed class SetupWarningTests
     }
 
     [Theory]
-    [InlineData("part", "Admin", null)]
-    [InlineData("part", "Home", "it matches '/Home/Index', but not '/'")]
-    public async Task Rule_WithAConditionOnAParameter_IsComparedWithIt(string name, string value, string? warning)
+    [InlineData(ConditionKind.Matches, "Admin", null)]
+    [InlineData(ConditionKind.Matches, "Home", "it matches '/Home/Index', but not '/'")]
+    [InlineData(ConditionKind.Not, "Home", null)]
+    public async Task Rule_WithAConditionOnAParameter_IsComparedWithIt(ConditionKind kind, string value, string? warning)
     {
-        await using var app = await StartAsync(Twice("path", "") with { Match = [new("path", "/{part}/**"), new(name, value)] });
+        var ofPart = new Condition("part", value) { Kind = kind };
+        await using var app = await StartAsync(Twice("path", "") with { Match = [new("path", "/{part}/**"), ofPart] });
 
         app.AssertLogged(warning);
     }
@@ -234,6 +236,25 @@ public sealed class SetupWarningTests
             .Map("/raw", Answer)
             .Map("/outer", outer => outer.Map("/inner", Answer))
             .Map("/routed", branch => branch.UseRouting().UseEndpoints(endpoints => endpoints.MapGet("/", () => "in"))));
+
+        app.AssertLogged(warning);
+    }
+
+    [Theory]
+    [InlineData("/early/**", "names paths of Map(\"/early\"), which comes before UseThrottle")]
+    [InlineData("/Early/login", "names paths of Map(\"/early\")")]
+    [InlineData("/earlybird", null)]
+    [InlineData("/own/**", null)]
+    [InlineData("/late/**", null)]
+    [InlineData("/**", null)]
+    public async Task Rule_ForABranchBeforeTheMiddleware_IsNamedAtTheStart(string pattern, string? warning)
+    {
+        static void Answer(IApplicationBuilder branch) => branch.Run(_ => Task.CompletedTask);
+
+        await using var app = await StartAsync(
+            Twice("path", pattern),
+            app => app.Map("/early", Answer).Map("/own", branch => Answer(branch.UseThrottle())),
+            after: app => app.Map("/late", Answer));
 
         app.AssertLogged(warning);
     }
