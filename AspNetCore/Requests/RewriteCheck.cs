@@ -1,3 +1,4 @@
+using Microsoft.AspNetCore.Diagnostics;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.Options;
@@ -45,7 +46,9 @@ internal sealed class RewriteCheck(IOptions<ThrottleMiddlewareOptions> options, 
     /// <summary>Names the endpoint or the file that has answered; null for a failure, or for a fallback page, which has any path.</summary>
     private static string? FindTarget(HttpContext context, in AskedRequest asked, PathString? sent)
     {
-        if (context.Response.StatusCode >= StatusCodes.Status400BadRequest)
+        var features = context.Features;
+        var isErrorPage = features.Get<IStatusCodeReExecuteFeature>() is not null || features.Get<IExceptionHandlerFeature>() is not null;
+        if (isErrorPage || context.Response.StatusCode >= StatusCodes.Status400BadRequest)
         {
             return null;
         }

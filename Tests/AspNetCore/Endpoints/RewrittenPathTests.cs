@@ -56,6 +56,19 @@ public sealed class RewrittenPathTests
     }
 
     [Fact]
+    public async Task ErrorPage_ThatAnswersWith200_IsNotTakenForARewrite()
+    {
+        await using var app = await StartAsync(Twice("path", "/gone/**"), app =>
+        {
+            app.UseStatusCodePagesWithReExecute("/sorry");
+            app.MapGet("/sorry", (HttpResponse response) => response.StatusCode = 200);
+        });
+
+        Assert.Equal(Limited, await app.StatusesAsync(3, "/gone/a/b/c"));
+        app.AssertLogged(null);
+    }
+
+    [Fact]
     public async Task Exemption_ForTheOldPath_DoesNotHold()
     {
         await using var app = await StartAsync(Twice("path", "") with { Match = [Condition.Not("path", "/old")] }, Rewrite);
