@@ -24,6 +24,7 @@ internal sealed partial class EndpointForm
     private readonly RouteLiterals _literals;
     private readonly QueriedValue? _queried;
     private readonly PageHandlers? _handlers;
+    private readonly string? _assetName;
 
     private EndpointForm(RouteEndpoint endpoint)
     {
@@ -41,6 +42,7 @@ internal sealed partial class EndpointForm
         _defaults = [.. _pattern.PathSegments.Select(DefaultOf)];
         _hasDefaults = Array.Exists(_defaults, value => value is not null);
         _literals = new(_pattern, FixedValueOf);
+        _assetName = StaticAssetNames.FindOriginal(endpoint);
         _handlers = PageHandlers.Of(endpoint);
         _queried = QueriedValue.Of(endpoint, choosesHandler: _handlers is not null);
         UnusedParameter = UnusedParameterOf(endpoint);
@@ -96,7 +98,8 @@ internal sealed partial class EndpointForm
     public PathString PlainPathOf(HttpRequest request, bool foldsLiterals)
     {
         var path = WithDefaults(IsPlain(request) ? request.Path : Respell(request, _typed));
-        return foldsLiterals ? _literals.Fold(path) : path;
+        path = foldsLiterals ? _literals.Fold(path) : path;
+        return _assetName is null ? path : StaticAssetNames.Rename(path, foldsLiterals ? _assetName.ToLowerInvariant() : _assetName);
     }
 
     /// <summary>Returns a plain path with the value from the request's query; null if the handler takes none from there.</summary>

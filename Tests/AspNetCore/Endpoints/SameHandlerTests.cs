@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc;
+using Microsoft.AspNetCore.StaticAssets;
 using Microsoft.Extensions.Logging;
 using Throttle.Core;
 using Throttle.Core.Limiters;
@@ -240,6 +241,30 @@ public sealed class SameHandlerTests
 
         Assert.Equal("200 200 429", await app.StatusesAsync(3, $"/Orders/Details?id={value}"));
         Assert.Equal("200 200 429", await app.StatusesAsync(3, $"/Orders/Details?id={new string('/', 4_000)}{value}"));
+    }
+
+    [Fact]
+    public async Task StaticAsset_UnderItsOtherNames_SharesOneBucket()
+    {
+        static void Map(WebApplication app, string route, string? label = null, string? encoding = null)
+        {
+            var asset = new StaticAssetDescriptor { Route = route, AssetPath = route };
+            asset.Properties = label is null ? [] : [new("label", label)];
+            asset.ResponseHeaders = encoding is null ? [] : [new("Content-Encoding", encoding)];
+            app.MapGet(route, () => "in").WithMetadata(asset);
+        }
+
+        await using var app = await StartAsync(Twice("path", "/docs/Price.txt", "path"), app =>
+        {
+            Map(app, "docs/Price.txt", encoding: "gzip");
+            Map(app, "docs/Price.a1.txt", "docs/Price.txt");
+            Map(app, "docs/Price.txt.br", encoding: "br");
+            Map(app, "docs/Price.a1.txt.gz", "docs/Price.txt.gz", "gzip");
+            Map(app, "docs/Other.a1.txt", "docs/Other.txt");
+        });
+
+        Assert.Equal(Shared, await app.AskAsync("/docs/Price.a1.txt", "/docs/price.txt.br", "/docs/Price.a1.txt.gz", "/docs/Price.txt"));
+        Assert.Equal("200", await app.AskAsync("/docs/Other.a1.txt"));
     }
 
     [Fact]
