@@ -23,7 +23,6 @@ internal sealed partial class EndpointForm
     private readonly bool _hasDefaults;
     private readonly RouteLiterals _literals;
     private readonly QueriedValue? _queried;
-    private readonly PageHandlers? _handlers;
     private readonly string? _assetName;
 
     private EndpointForm(RouteEndpoint endpoint)
@@ -43,8 +42,8 @@ internal sealed partial class EndpointForm
         _hasDefaults = Array.Exists(_defaults, value => value is not null);
         _literals = new(_pattern, FixedValueOf);
         _assetName = StaticAssetNames.FindOriginal(endpoint);
-        _handlers = PageHandlers.Of(endpoint);
-        _queried = QueriedValue.Of(endpoint, choosesHandler: _handlers is not null);
+        Handlers = PageHandlers.Of(endpoint);
+        _queried = QueriedValue.Of(endpoint, choosesHandler: Handlers is not null);
         UnusedParameter = UnusedParameterOf(endpoint);
         HasOwnHead = HasOwnHeadHandler(endpoint.Metadata);
         MayForward = _pattern.Parameters.Any(parameter => parameter.IsCatchAll)
@@ -62,8 +61,8 @@ internal sealed partial class EndpointForm
     /// <summary>The optional parameter at the end of the route, if it is that of an action which does not bind it.</summary>
     public string? UnusedParameter { get; }
 
-    /// <summary>Whether the last segment of the route makes no further path of one handler.</summary>
-    public bool EndsWithoutValue => UnusedParameter is not null || _handlers is not null;
+    /// <summary>The handlers of a page whose path may name one; otherwise null.</summary>
+    public PageHandlers? Handlers { get; }
 
     /// <summary>Whether <see cref="PlainPathOf"/> can differ from the path of a request.</summary>
     public bool HasOtherPaths => _typed.Length > 0 || _hasDefaults || _queried is not null || UnusedParameter is not null;
@@ -190,7 +189,7 @@ internal sealed partial class EndpointForm
     }
 
     private bool HasUnusedValue(HttpRequest request) =>
-        UnusedParameter is null ? _handlers?.LackThatOf(request) == true : request.RouteValues[UnusedParameter] is not null;
+        UnusedParameter is null ? Handlers?.LackThatOf(request) == true : request.RouteValues[UnusedParameter] is not null;
 
     /// <returns>Null if the segment has no typed value.</returns>
     private static string? PlainSegmentOf(

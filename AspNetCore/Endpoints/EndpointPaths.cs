@@ -14,8 +14,10 @@ internal static class EndpointPaths
     public static IEnumerable<HandlerPath> Of(RouteEndpoint endpoint)
     {
         var form = EndpointForm.Of(endpoint)!;
-        var segments = endpoint.RoutePattern.PathSegments.SkipLast(form.EndsWithoutValue ? 1 : 0).ToList();
-        yield return Of(endpoint, form, segments);
+        var hasUnusedEnd = form.UnusedParameter is not null || form.Handlers is { NamedMethods.Count: 0 };
+        var segments = endpoint.RoutePattern.PathSegments.SkipLast(hasUnusedEnd ? 1 : 0).ToList();
+        var longest = Of(endpoint, form, segments);
+        yield return form.Handlers is { NamedMethods: [_, ..] methods } ? longest with { Methods = methods } : longest;
         while (segments is [.., { Parts: [RoutePatternParameterPart last] }] && MayBeMissing(last, form))
         {
             segments.RemoveAt(segments.Count - 1);
@@ -31,16 +33,19 @@ internal static class EndpointPaths
     private static HandlerPath Of(RouteEndpoint endpoint, EndpointForm form, List<RoutePatternPathSegment> segments)
     {
         var parameters = segments.SelectMany(segment => segment.Parts).OfType<RoutePatternParameterPart>();
-
-        // A version chooses a handler, so a path without it may have the same version.
-        var free = parameters.Where(parameter => form.FixedValueOf(parameter.Name) is null && !ApiVersions.IsIn(parameter)).ToList();
+        var isConventional = endpoint.Metadata.GetMetadata<ControllerActionDescriptor>() is { AttributeRouteInfo: null };
+        var free = parameters.Where(IsValueOfHandler).ToList();
         var pattern = Write(parameter => parameter.IsCatchAll ? "**" : $"{{{parameter.Name}}}");
         var example = Write(_ => "~");
         var methods = endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()?.HttpMethods ?? [];
-        var isConventional = endpoint.Metadata.GetMetadata<ControllerActionDescriptor>() is { AttributeRouteInfo: null };
-        var readsQuery = isConventional || free.TrueForAll(parameter => HandlerParameters.MayQuery(endpoint, parameter.Name));
+        var readsQuery = free.TrueForAll(parameter => HandlerParameters.MayQuery(endpoint, parameter.Name));
         string[] routes = form.Route is null ? [] : [.. new[] { form.Route, form.Pattern! }.Distinct(StringComparer.Ordinal)];
         return new(endpoint.DisplayName ?? "", pattern, example, free.Count, methods, readsQuery, routes);
+
+        // A path without a version may have the same one. A shared route also has values for others, such as a culture.
+        bool IsValueOfHandler(RoutePatternParameterPart parameter) => form.FixedValueOf(parameter.Name) is null
+            && !ApiVersions.IsIn(parameter)
+            && (!isConventional || HandlerParameters.ReadsRoute(endpoint, parameter.Name));
 
         string Write(Func<RoutePatternParameterPart, string> ofValue) =>
             "/" + string.Join('/', segments.Select(segment => string.Concat(segment.Parts.Select(part => TextOf(part, ofValue)))));

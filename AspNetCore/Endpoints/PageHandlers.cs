@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc.RazorPages;
+using Microsoft.AspNetCore.Mvc.RazorPages.Infrastructure;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Routing.Patterns;
 
@@ -10,6 +11,10 @@ internal sealed class PageHandlers(CompiledPageActionDescriptor page)
 {
     private const string Parameter = "handler";
     private const StringComparison AnyCase = StringComparison.OrdinalIgnoreCase;
+
+    /// <summary>The HTTP methods for which the page has a handler with a name.</summary>
+    public IReadOnlyList<string> NamedMethods { get; } =
+        [.. page.HandlerMethods.Where(handler => handler.Name is not null).Select(MethodOf).Distinct(StringComparer.Ordinal)];
 
     /// <summary>Returns those of an endpoint; null if it is no such page.</summary>
     public static PageHandlers? Of(RouteEndpoint endpoint)
@@ -22,6 +27,8 @@ internal sealed class PageHandlers(CompiledPageActionDescriptor page)
     /// <summary>Whether the path names a handler that the page lacks for this method. The page then runs its default handler.</summary>
     public bool LackThatOf(HttpRequest request) => request.RouteValues[Parameter] is string name
         && !page.HandlerMethods.Any(handler => name.Equals(handler.Name, AnyCase) && Serves(handler.HttpMethod, request.Method));
+
+    private static string MethodOf(HandlerMethodDescriptor handler) => handler.HttpMethod.ToUpperInvariant();
 
     private static bool Serves(string ofHandler, string method) =>
         ofHandler.Equals(method, AnyCase) || (HttpMethods.IsHead(method) && HttpMethods.IsGet(ofHandler));

@@ -17,7 +17,7 @@ internal static class DeadRoutes
         var all = routes.Union(forms.Select(form => form.Pattern).OfType<string>(), StringComparer.Ordinal).ToList();
         return
             from rule in RuleCoverage.LimitsOf(rules)
-            where options.Attributes is null && options.AttributesAsync is null && !DeadPatterns.Of(rule).Any()
+            where !DeadPatterns.Of(rule).Any()
             from condition in rule.Match
             where condition is { Attribute: AttributeNames.Route, Kind: ConditionKind.Matches }
             from pattern in condition.Patterns

@@ -11,11 +11,15 @@ namespace Throttle.AspNetCore.Requests;
 /// <summary>Describes the endpoints of an application as plain data.</summary>
 internal static class EndpointOutlines
 {
+    // Stands for the base that a proxy sets, which only requests show.
+    private const string AnyPrefix = "/~";
+
     public static ApplicationOutline Of(IReadOnlyList<Endpoint> endpoints, ThrottleMiddlewareOptions options)
     {
         var routes = endpoints.OfType<RouteEndpoint>().Where(AsksMatchingRules);
         var handlers = routes.GroupBy(HandlerOf).Select(handler => handler.SelectMany(EndpointPaths.Of).ToArray()).ToList();
         var pathBases = options.PathBases.All.Select(pathBase => pathBase.Value!);
+        pathBases = options.TrustsForwardedPrefix ? pathBases.Append(AnyPrefix) : pathBases;
         var branches = options.Branches.Select(PathsOfBranch);
         return new([.. WorthComparing(handlers), .. branches], [.. PagesOf(endpoints)], [.. pathBases], options.Ignored);
     }
@@ -28,7 +32,7 @@ internal static class EndpointOutlines
     private static IEnumerable<HandlerPath[]> WorthComparing(List<HandlerPath[]> handlers)
     {
         var patterns = handlers.Where(paths => paths.Length > 1).SelectMany(paths => paths, (_, path) => path.Pattern)
-            .Where(NamedValues.HasParameter)
+            .Where(NamedValues.CanBeNamed)
             .ToLookup(DepthOf);
         return handlers.Where(paths => paths.Length > 1 || IsRival(paths[0].Example));
 

@@ -29,7 +29,7 @@ internal sealed class ForwardedPrefixCheck(IServiceProvider services, SetupLog l
             return;
         }
 
-        log.Inform($"Keys, exemptions and overrides do not rely on the base from X-Forwarded-Prefix, {Fix}");
+        log.Inform($"A rule uses the base from X-Forwarded-Prefix only if its pattern needs that base, {Fix}");
         if (rules is null)
         {
             return;

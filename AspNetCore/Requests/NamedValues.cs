@@ -13,13 +13,16 @@ internal sealed class NamedValues(ApplicationOutline outline)
         .. from handler in outline.Handlers
            where handler.Length > 1
            from path in handler
-           where HasParameter(path.Pattern)
+           where CanBeNamed(path.Pattern)
            from pathBase in outline.PathBases.Prepend("")
            select (handler, path, (pathBase + path.Pattern).Split('/')),
     ];
 
-    /// <summary>Whether a pattern has a name in braces.</summary>
-    public static bool HasParameter(string pattern) => pattern.Contains('{', StringComparison.Ordinal);
+    /// <summary>
+    /// Whether a rule can name a value of a handler's pattern. The constraints of a route are not known here, so one that starts with a
+    /// parameter, such as a culture, would seem to take the first segment of every rule.
+    /// </summary>
+    public static bool CanBeNamed(string pattern) => HasParameter(pattern) && !pattern.StartsWith("/{", StringComparison.Ordinal);
 
     /// <summary>Whether an example is a path of a handler's pattern.</summary>
     public static bool Takes(string pattern, string example) => Read(pattern.Split('/'), example.Split('/'), isWhole: true) is not null;
@@ -38,6 +41,8 @@ internal sealed class NamedValues(ApplicationOutline outline)
             }
         }
     }
+
+    private static bool HasParameter(string pattern) => pattern.Contains('{', StringComparison.Ordinal);
 
     /// <summary>Returns the values that the segments of a rule or of an example give a path; null if they do not fit it.</summary>
     private static List<(string Name, string Value)>? Read(string[] ofPath, string[] segments, bool isWhole)

@@ -76,6 +76,7 @@ internal sealed class RequestCheck(
         if (rules is not null)
         {
             coverage.Run(rules);
+            coverage.RunForRoutes(rules, context, attributes);
             var joinsQueues = _options.MaxWait == TimeSpan.Zero && parts.HasMiddleware;
             log.Watch(rules, name: "", Describe, joinsQueues)?.Check(attributes, context.Request.Headers, asked);
         }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Microsoft.AspNetCore.Diagnostics;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
@@ -14,6 +15,7 @@ internal sealed class RewriteCheck(IOptions<ThrottleMiddlewareOptions> options, 
 {
     private readonly ThrottleMiddlewareOptions _options = options.Value;
     private readonly RequestSample _sample = new();
+    private readonly ConcurrentDictionary<string, bool> _named = new(StringComparer.Ordinal);
     private volatile PathRules? _known;
 
     /// <param name="context">A request that has been answered.</param>
@@ -68,17 +70,19 @@ internal sealed class RewriteCheck(IOptions<ThrottleMiddlewareOptions> options, 
 
     private void ComparePatterns(PathRules known, RequestPaths paths, string target)
     {
-        foreach (var (rule, isMatch) in known.Tests)
+        foreach (var (rule, isMatch) in known.Tests.Where(test => !_named.ContainsKey(test.Rule)))
         {
             var matchesSent = paths.Sent.Exists(isMatch);
             var matchesNew = paths.New.Exists(isMatch);
             if (matchesSent && !matchesNew)
             {
+                _named[rule] = true;
                 log.Warn($"The rule '{rule}' matches a path that middleware rewrites, but not the new path of {target}. "
                     + "Clients can request that one, too, so add it to the rule's path");
             }
             else if (matchesNew && !matchesSent && !paths.Asked.Exists(isMatch))
             {
+                _named[rule] = true;
                 log.Warn($"The rule '{rule}' misses requests for {target}, because later middleware changes their path or its base. "
                     + "Move UseThrottle behind that middleware, or add the old path to the rule");
             }

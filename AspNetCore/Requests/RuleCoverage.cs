@@ -123,8 +123,7 @@ internal sealed class RuleCoverage(ApplicationOutline outline)
                     continue;
                 }
 
-                var patterns = paths[false].Where(other => mustCover(covered, other)).Select(other => $"'{other.Pattern}'");
-                var missed = patterns.Distinct(StringComparer.Ordinal).Take(MostMissedPaths).ToList();
+                var missed = paths[false].Where(other => mustCover(covered, other)).ToList();
                 if (missed.Count > 0)
                 {
                     return SentenceOf(covered, missed);
@@ -134,8 +133,16 @@ internal sealed class RuleCoverage(ApplicationOutline outline)
             return null;
         }
 
-        private string SentenceOf(HandlerPath covered, List<string> missed) =>
-            $"The rule '{Rule.Id}' covers the endpoint '{covered.Endpoint}' only in part: it matches '{covered.Pattern}', "
-            + $"but not {string.Join(" or ", missed)}. Add these patterns to its {Attribute}, or name the rule on the endpoint";
+        private string SentenceOf(HandlerPath covered, List<HandlerPath> missed)
+        {
+            var patterns = missed.Select(other => $"'{other.Pattern}'").Distinct(StringComparer.Ordinal).Take(MostMissedPaths);
+            var lacksOnlyValues = missed.TrueForAll(other => other.Values < covered.Values);
+            var otherFix = lacksOnlyValues
+                ? "or bind the value with [FromRoute], so that no form can supply it"
+                : "or name the rule on the endpoint";
+            return $"The rule '{Rule.Id}' covers the endpoint '{covered.Endpoint}' only in part: it matches '{covered.Pattern}', "
+                + $"but not {string.Join(" or ", patterns)}. Add these patterns to its {Attribute}, {otherFix}. "
+                + "If you mean only that part, start the pattern with a backslash";
+        }
     }
 }

@@ -69,6 +69,16 @@ public sealed class RewrittenPathTests
     }
 
     [Fact]
+    public async Task Rule_ForTheOldPathsOfSeveralEndpoints_IsNamedOnce()
+    {
+        var options = new RewriteOptions().AddRewrite("^v1/(.*)", "$1", skipRemainingRules: true);
+        await using var app = await StartAsync(Twice("path", "/v1/**"), app => app.UseRewriter(options));
+
+        Assert.Equal("200 200", await app.AskAsync("/v1/Home/Privacy", "/v1/Account/Login"));
+        app.AssertLogged("but not the new path");
+    }
+
+    [Fact]
     public async Task Exemption_ForTheOldPath_DoesNotHold()
     {
         await using var app = await StartAsync(Twice("path", "") with { Match = [Condition.Not("path", "/old")] }, Rewrite);

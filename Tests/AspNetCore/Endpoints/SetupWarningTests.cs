@@ -167,6 +167,8 @@ public sealed class SetupWarningTests
     [InlineData("path", "/Orders/Details", "it matches '/Orders/Details', but not '/Orders/Details/{id}'")]
     [InlineData("path", "/Orders/Details/**", null)]
     [InlineData("path", "/Orders/Details/{id}", "but not '/Orders/Details'")]
+    [InlineData("path", "/Orders/Details/{id}", "or bind the value with [FromRoute]")]
+    [InlineData("path", "/Orders/Show/{id}", null)]
     [InlineData("path", "/Orders/Details/7", null)]
     [InlineData("path", "/Home/Index", "but not '/Home' or '/'")]
     [InlineData("path", "\\/Home/Index", null)]
@@ -201,6 +203,41 @@ public sealed class SetupWarningTests
     {
         var ofPart = new Condition("part", value) { Kind = kind };
         await using var app = await StartAsync(Twice("path", "") with { Match = [new("path", "/{part}/**"), ofPart] });
+
+        app.AssertLogged(warning);
+    }
+
+    [Theory]
+    [InlineData("/api/**")]
+    [InlineData("/pricing")]
+    [InlineData("/api/Orders/**")]
+    [InlineData("/**/Orders/Show/{id}")]
+    [InlineData("/t/{tenant}/**")]
+    public async Task Rule_WhoseFirstSegmentIsNoCulture_LogsNothing(string pattern)
+    {
+        await using var app = await StartAsync(
+            Twice("path", pattern), app => app.MapControllerRoute("local", "{culture:length(2)}/{controller=Home}/{action=Index}/{id?}"));
+
+        app.AssertLogged(null);
+    }
+
+    [Fact]
+    public async Task Rule_ForATrustedPrefixAsItsTenant_LogsNothing()
+    {
+        await using var app = await StartAsync(Twice("path", "/{tenant}/**"), configure: options => options.TrustsForwardedPrefix = true);
+
+        app.AssertLogged(null);
+    }
+
+    [Theory]
+    [InlineData("plan", "which no endpoint has; write '/Account/Login/{id?}'")]
+    [InlineData("route", null)]
+    public async Task Route_ThatNoEndpointHasBesideCodeForAttributes_IsNamedAtTheFirstRequest(string attribute, string? warning)
+    {
+        await using var app = await StartAsync(
+            Twice("route", "/Account/Login"), configure: options => options.Attributes = _ => [(attribute, "/Account/Login")]);
+
+        await app.StatusesAsync(2, "/Home/Privacy");
 
         app.AssertLogged(warning);
     }

@@ -21,6 +21,8 @@ public static class Site
     {
         public string Details(int? id) => $"order {id}";
 
+        public string Show([FromRoute] int? id) => $"order {id}";
+
         public string Find([FromQuery] int? id) => $"order {id}";
     }
 

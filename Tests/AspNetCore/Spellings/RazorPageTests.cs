@@ -47,7 +47,10 @@ public sealed class RazorPageTests
         Assert.Equal(Limit, await RunAsync(site, first, handler));
         Assert.Equal(0, await RunAsync(site, second, handler));
         Assert.Equal(Requests, await RunAsync(site, ofOther, other));
-        Assert.DoesNotContain(site.Warnings, line => line.Contains("'account'", StringComparison.Ordinal));
+
+        // A rule for the bare path also counts a named handler in the query, so it covers that one in part.
+        var isNamed = site.Warnings.Any(line => line.Contains("'account'", StringComparison.Ordinal));
+        Assert.Equal(path == "/account", isNamed);
     }
 
     [Fact]
