@@ -1,5 +1,4 @@
 using Throttle.Core.Outlines;
-using Throttle.Core.Rules.Patterns;
 
 namespace Throttle.AspNetCore.Requests;
 
@@ -65,21 +64,54 @@ internal sealed class NamedValues(ApplicationOutline outline)
         return ofPath.Length == segments.Length ? values ?? [] : null;
     }
 
-    private static bool Fits(string ofPath, string segment, ref List<(string Name, string Value)>? values) => HasParameter(ofPath)
-        ? new PathTemplate($"/{ofPath}").Read($"/{segment}", AnyCase, values ??= []) is not null
-        : ofPath.Equals(segment, AnyCase);
+    private static bool Fits(string ofPath, string segment, ref List<(string Name, string Value)>? values)
+    {
+        if (!HasParameter(ofPath))
+        {
+            return ofPath.Equals(segment, AnyCase);
+        }
+
+        if (ParameterOf(ofPath) is not var (start, name) || segment.Length <= start.Length || !segment.StartsWith(start, AnyCase))
+        {
+            return false;
+        }
+
+        (values ??= []).Add((name, segment[start.Length..]));
+        return true;
+    }
+
+    /// <summary>Reads a segment of the form <c>{id}</c> or <c>v{version}</c>; null for any other.</summary>
+    /// <remarks>With any text beside a parameter, a server's caller could learn a secret pattern letter by letter.</remarks>
+    private static (string Start, string Name)? ParameterOf(string segment)
+    {
+        var start = segment is ['v' or 'V', ..] ? segment[..1] : "";
+        if (segment[start.Length..] is not ['{', .. { Length: > 0 } name, '}'] || name.AsSpan().ContainsAny('{', '}'))
+        {
+            return null;
+        }
+
+        return (start, name);
+    }
 
     private static HandlerPath WithValues(HandlerPath path, List<(string Name, string Value)> values)
     {
-        var names = new PathTemplate(path.Pattern).Parameters;
-        var example = path.Pattern.Replace("**", "~", StringComparison.Ordinal);
-        foreach (var name in names)
-        {
-            var value = values.Find(named => named.Name.Equals(name, AnyCase)).Value;
-            example = example.Replace($"{{{name}}}", value ?? "~", StringComparison.Ordinal);
-        }
+        var segments = path.Pattern.Split('/').Zip(path.Example.Split('/'), Fill);
+        return path with { Example = string.Join('/', segments) };
 
-        return path with { Example = example };
+        string Fill(string ofPattern, string ofExample)
+        {
+            if (!HasParameter(ofPattern))
+            {
+                return ofPattern == "**" ? ofExample : ofPattern;
+            }
+
+            if (ParameterOf(ofPattern) is not var (start, name))
+            {
+                return ofExample;
+            }
+
+            return start + (values.Find(named => named.Name.Equals(name, AnyCase)).Value ?? "~");
+        }
     }
 
     /// <summary>Whether another handler may get the example: <c>/orders/export</c> is no value of <c>/orders/{id}</c> then.</summary>
