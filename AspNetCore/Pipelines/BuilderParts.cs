@@ -3,7 +3,6 @@ using System.Reflection;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Builder.Extensions;
 using Microsoft.AspNetCore.Http;
-using Throttle.AspNetCore.Requests;
 using static System.Diagnostics.CodeAnalysis.DynamicallyAccessedMemberTypes;
 
 namespace Throttle.AspNetCore.Pipelines;
@@ -29,8 +28,9 @@ internal static class BuilderParts
         typeof(UseWhenExtensions),
     ];
 
-    /// <summary>Returns each part in the order of the calls: a prefix, the options of a branch, a handler, or our own type.</summary>
-    public static IEnumerable<object> Of(IApplicationBuilder builder) => Find(builder, new(ReferenceEqualityComparer.Instance));
+    /// <summary>Returns each part in the order of the calls: a prefix, the options of a branch, a handler, or the limiter's type.</summary>
+    public static IEnumerable<object> Of(IApplicationBuilder builder, Type limiter) =>
+        Find(builder, limiter, new(ReferenceEqualityComparer.Instance));
 
     /// <summary>Returns the value of a field; null if a Native AOT program knows the field, but has no code to read it.</summary>
     public static object? ValueOf(FieldInfo field, object part)
@@ -45,7 +45,7 @@ internal static class BuilderParts
         }
     }
 
-    private static IEnumerable<object> Find(object? part, HashSet<object> seen)
+    private static IEnumerable<object> Find(object? part, Type limiter, HashSet<object> seen)
     {
         if (part is MapOptions or MapWhenOptions or RequestDelegate)
         {
@@ -54,7 +54,7 @@ internal static class BuilderParts
 
         if (part is IEnumerable<Func<RequestDelegate, RequestDelegate>> steps)
         {
-            return steps.SelectMany(step => Find(step.Target, seen));
+            return steps.SelectMany(step => Find(step.Target, limiter, seen));
         }
 
         if (part is null || !Owners.Contains(OwnerOf(part)) || !seen.Add(part))
@@ -68,9 +68,9 @@ internal static class BuilderParts
             return values.OfType<object>().Where(value => value is PathString);
         }
 
-        if (values.OfType<Type>().Contains(typeof(ThrottleMiddleware)))
+        if (values.OfType<Type>().Contains(limiter))
         {
-            return [typeof(ThrottleMiddleware)];
+            return [limiter];
         }
 
         // Outside a WebApplication, and in its branches, UsePathBase passes the prefix as an argument to UseMiddleware.
@@ -80,7 +80,7 @@ internal static class BuilderParts
             return arguments.Where(value => value is PathString);
         }
 
-        return values.SelectMany(value => Find(value, seen));
+        return values.SelectMany(value => Find(value, limiter, seen));
     }
 
     private static Type OwnerOf(object part) => part.GetType().DeclaringType ?? part.GetType();

@@ -4,7 +4,6 @@ using System.Runtime.CompilerServices;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Builder.Extensions;
 using Microsoft.AspNetCore.Http;
-using Throttle.AspNetCore.Requests;
 using static System.Diagnostics.CodeAnalysis.DynamicallyAccessedMemberTypes;
 
 namespace Throttle.AspNetCore.Pipelines;
@@ -15,7 +14,8 @@ namespace Throttle.AspNetCore.Pipelines;
 /// starts from each of the <see cref="BuilderParts"/>.
 /// </remarks>
 /// <param name="before">The parts on the way to this branch.</param>
-internal sealed class PipelineWalk(IEnumerable<object> before)
+/// <param name="limiter">The type of the middleware that limits requests.</param>
+internal sealed class PipelineWalk(IEnumerable<object> before, Type limiter)
 {
     private const BindingFlags OwnFields = BindingFlags.DeclaredOnly | BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
 
@@ -30,10 +30,10 @@ internal sealed class PipelineWalk(IEnumerable<object> before)
     /// <summary>Whether the pipeline has a <c>Map</c> or a <c>MapWhen</c>, with steps or without.</summary>
     public bool HasBranch { get; private set; }
 
-    public static PipelineWalk Of(IApplicationBuilder builder, RequestDelegate pipeline)
+    public static PipelineWalk Of(IApplicationBuilder builder, RequestDelegate pipeline, Type limiter)
     {
-        var walk = new PipelineWalk(before: []);
-        foreach (var part in BuilderParts.Of(builder).Append(pipeline))
+        var walk = new PipelineWalk(before: [], limiter);
+        foreach (var part in BuilderParts.Of(builder, limiter).Append(pipeline))
         {
             walk.Follow(part);
         }
@@ -84,8 +84,8 @@ internal sealed class PipelineWalk(IEnumerable<object> before)
             return;
         }
 
-        // The builder shows our middleware by its type.
-        _isLimited |= part is ThrottleMiddleware || Equals(part, typeof(ThrottleMiddleware));
+        // The builder shows the limiter by its type.
+        _isLimited |= part.GetType() == limiter || Equals(part, limiter);
         _isRouted |= part.GetType().Namespace is "Microsoft.AspNetCore.Routing" or "Microsoft.AspNetCore.StaticFiles";
         var fields = FieldsOf(part.GetType());
         foreach (var field in fields.Where(IsStep).Concat(fields.Where(MayLeadOn)))
@@ -108,7 +108,7 @@ internal sealed class PipelineWalk(IEnumerable<object> before)
 
     private PathStep BranchOf(PathString prefix, RequestDelegate? start, Func<HttpContext, bool>? condition)
     {
-        var walk = new PipelineWalk(_seen);
+        var walk = new PipelineWalk(_seen, limiter);
         walk.Follow(start);
         var isLimited = _isLimited || walk._isLimited || walk._hasLimitedBranch;
         return new(prefix, walk.Steps, condition) { IsRouted = walk._isRouted, IsLimited = isLimited };

@@ -13,7 +13,7 @@ internal sealed class PathBaseSearch(IOptions<ThrottleMiddlewareOptions> options
     {
         app.Use(pipeline =>
         {
-            Take(PipelineWalk.Of(app, pipeline));
+            Take(PipelineWalk.Of(app, pipeline, typeof(ThrottleMiddleware)));
             return pipeline;
         });
         next(app);
