@@ -299,8 +299,12 @@ public sealed class GrpcTests
         public async ValueTask<Answer<LimiterDecision>> AskAsync(InlineCall call, CancellationToken cancellationToken = default)
         {
             IsAsked = true;
-            await using var registered = cancellationToken.Register(() => _cancelled.TrySetResult());
-            await _cancelled.Task;
+
+            // A late question of an earlier call must not end this one.
+            var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            await using var registered = cancellationToken.Register(ended.SetResult);
+            await ended.Task;
+            _cancelled.TrySetResult();
             throw new OperationCanceledException(cancellationToken);
         }
 
