@@ -42,7 +42,7 @@ internal static class EndpointPaths
         string[] routes = form.Route is null ? [] : [.. new[] { form.Route, form.Pattern! }.Distinct(StringComparer.Ordinal)];
         return new(endpoint.DisplayName ?? "", pattern, example, free.Count, methods, readsQuery, routes);
 
-        // A path without a version may have the same one. A shared route also has values for others, such as a culture.
+        // A version does not count, because a route without it can serve the same version. Nor does a parameter that the action ignores.
         bool IsValueOfHandler(RoutePatternParameterPart parameter) => form.FixedValueOf(parameter.Name) is null
             && !ApiVersions.IsIn(parameter)
             && (!isConventional || HandlerParameters.ReadsRoute(endpoint, parameter.Name));
