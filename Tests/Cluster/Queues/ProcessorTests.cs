@@ -3,6 +3,7 @@ using System.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
+using Orleans.Configuration;
 using Orleans.TestingHost;
 using Throttle.Client;
 using Throttle.Core.Queues;
@@ -49,7 +50,7 @@ public sealed class ProcessorTests
         Assert.Equal(3, _seen.Select(seen => seen.Unit).Distinct().Count());
         Assert.All(_seen, seen => Assert.Equal((true, Trace, true, null), (seen.Unit.IsDisposed, seen.Trace, seen.IsOnThePool, seen.User)));
         Assert.True(_log.Contains($"{nameof(Mailer)}.{nameof(Mailer.ProcessAsync)}"), "The log has no stack trace.");
-        Assert.False(_log.Contains("secret"));
+        Assert.False(_log.Contains("secret"), string.Join('\n', _log.Lines));
     }
 
     [Fact]
@@ -120,8 +121,17 @@ public sealed class ProcessorTests
         string[] Warnings() => [.. cluster.Warnings.Where(line => line.Contains("Queues on this silo", StringComparison.Ordinal))];
     }
 
-    private void AddTo(IServiceCollection services) =>
+    private void AddTo(IServiceCollection services)
+    {
         services.AddSingleton<ILoggerProvider>(_log).AddSingleton(_seen).AddScoped<UnitOfWork>().AddScoped<IWorkProcessor, Mailer>();
+
+        // On a busy machine, Orleans warns of a slow turn. That line has the grain's id, and so the key.
+        services.Configure<SchedulingOptions>(scheduling =>
+        {
+            scheduling.TurnWarningLengthThreshold = Patience.OfTest;
+            scheduling.DelayWarningThreshold = Patience.OfTest;
+        });
+    }
 
     private sealed record Seen(UnitOfWork Unit, string? Trace, bool IsOnThePool, string? User);
 
