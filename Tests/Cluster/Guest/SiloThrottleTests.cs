@@ -52,8 +52,11 @@ public sealed class SiloThrottleTests
             await app.Silos[i % 2].ServiceProvider.GetRequiredService<ClusterThrottle>().AcquireAsync(new([("user", "ada")]));
         }
 
-        var next = await GrainsOf(app.Silos[0]).GetTokenBucket("total", "ada").AcquireAsync();
-        Assert.Equal(prefetches, next.Remaining != 53);
+        // The last permits that a silo takes ahead may still be on their way.
+        var bucket = GrainsOf(app.Silos[0]).GetTokenBucket("total", "ada");
+        var (fewest, most) = prefetches ? (44, 53) : (54, 54);
+        await Eventually.IsTrueAsync(async () => (await bucket.GetStateAsync()).Remaining <= most, "the bucket has given the permits");
+        Assert.InRange((await bucket.GetStateAsync()).Remaining, fewest, most);
     }
 
     [Theory]
