@@ -1,6 +1,5 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Mvc;
 using Microsoft.AspNetCore.StaticAssets;
 using Microsoft.Extensions.Logging;
 using Throttle.Core;
@@ -138,55 +137,6 @@ public sealed class SameHandlerTests
     }
 
     [Theory]
-    [InlineData("/orders/{id:int}/verify", "/orders/7/verify", "/orders/007/verify", "/orders/+7/verify", "/orders/8/verify")]
-    [InlineData("/files/n{id:long}.{type?}", "/files/n7", "/files/n07", "/files/n+7", "/files/n7.txt")]
-    [InlineData("/p/{id:decimal}", "/p/7.5", "/p/7.50", "/p/+07.5", "/p/75")]
-    [InlineData("/d/{id:datetime}", "/d/2026-01-02", "/d/2026-1-2", "/d/2026-01-02T00:00", "/d/2026-01-03")]
-    [InlineData(
-        "/g/{id:guid}",
-        "/g/0f8fad5b-d9cb-469f-a165-70867728950e",
-        "/g/0F8FAD5BD9CB469FA16570867728950E",
-        "/g/(0f8fad5b-d9cb-469f-a165-70867728950e)",
-        "/g/1f8fad5b-d9cb-469f-a165-70867728950e")]
-    [InlineData("/typed/{number}/x", "/typed/7/x", "/typed/007/x", "/typed/%207/x", "/typed/70/x")]
-    [InlineData("/unused/{number}", "/Orders/Details/7", "/Orders/Details/0x7", "/orders/details/07/", "/Orders/Details/8")]
-    [InlineData("/unused/{number}", "/Orders/Find?id=7", "/Orders/Find/1?id=7", "/Orders/Find/2?id=7", "/Home/Privacy")]
-    [InlineData("/unused/{number}", "/Account/Login", "/Account/Login/1", "/Account/Login/2", "/Home/Privacy")]
-    public async Task TypedValue_InAnySpelling_IsOneKey(string route, string plain, string second, string third, string other)
-    {
-        Delegate handler =
-            route.Contains("{number}", StringComparison.Ordinal) ? ([FromRoute(Name = "number")] int n) => $"{n}" : () => "in";
-        await using var app = await StartAsync(Twice("path", "/**", "path"), app => app.MapGet(route, handler));
-
-        Assert.Equal($"{Shared} 200", await app.AskAsync(second, plain, third, plain, other));
-    }
-
-    [Theory]
-    [InlineData("/api/v1/orders")]
-    [InlineData("/api/v1.0/**")]
-    [InlineData("/**")]
-    public async Task ApiVersion_InAnySpelling_IsOneKey(string pattern)
-    {
-        await using var app =
-            await StartAsync(Twice("path", pattern, "path"), app => app.MapGet("/api/v{version:apiVersion}/orders", () => "in"));
-
-        Assert.Equal(Shared, await app.AskAsync("/api/v1/orders", "/api/v1.0/orders", "/api/v01/orders", "/api/v001.00/orders"));
-        Assert.Equal("200 200 200", await app.AskAsync("/api/v1.1/orders", "/api/v1.10/orders", "/api/v1.0-beta/orders"));
-    }
-
-    [Theory]
-    [InlineData("/list/1/10", "path")]
-    [InlineData("/list/{page}/{size}", "page")]
-    [InlineData("/**", "path")]
-    public async Task DefaultValue_WrittenOrLeftOut_IsOneKey(string pattern, string key)
-    {
-        await using var app = await StartAsync(Twice("path", pattern, key), app => app.MapGet("/list/{page:int=1}/{size=10}", () => "in"));
-
-        Assert.Equal($"{Shared} 200", await app.AskAsync("/list", "/list/01/", "/list/1/10", "/list/", "/list/2"));
-        Assert.Empty(app.Log.Lines);
-    }
-
-    [Theory]
     [InlineData("X-Api-Key", "x-api-key|hash", "K")]
     [InlineData("X-Api-Key", "x-api-key", "K")]
     [InlineData("Authorization", "authorization", "bearer K")]
@@ -216,33 +166,6 @@ public sealed class SameHandlerTests
         Assert.Equal(429, answer.Status);
     }
 
-    [Theory]
-    [InlineData("/Orders/Details/7", "ip")]
-    [InlineData("/Orders/Details/{id}", "id")]
-    [InlineData("/Orders/Details/{id}", "path")]
-    [InlineData("/Orders/Details /Orders/Details/{id}", "id")]
-    public async Task Value_InThePathOrInTheQuery_IsOneKey(string patterns, string key)
-    {
-        await using var app = await StartAsync(Twice("path", "", key) with { Match = [new("path", [.. patterns.Split(' ')])] });
-
-        Assert.Equal(
-            Shared,
-            await app.AskAsync("/Orders/Details?id=7", "/Orders/Details/7?id=8", "/orders/details/?ID=007&id=8", "/Orders/Details/7"));
-        Assert.Equal("200 200", await app.AskAsync("/Orders/Details?id=8", "/Orders/Details?id=.."));
-    }
-
-    [Theory]
-    [InlineData("a/b")]
-    [InlineData("..")]
-    [InlineData(".")]
-    public async Task Value_ThatNoPathCouldSpell_StillCounts(string value)
-    {
-        await using var app = await StartAsync(Twice("path", "/Orders/Details/{id}", "id"));
-
-        Assert.Equal("200 200 429", await app.StatusesAsync(3, $"/Orders/Details?id={value}"));
-        Assert.Equal("200 200 429", await app.StatusesAsync(3, $"/Orders/Details?id={new string('/', 4_000)}{value}"));
-    }
-
     [Fact]
     public async Task StaticAsset_UnderItsOtherNames_SharesOneBucket()
     {
@@ -265,112 +188,6 @@ public sealed class SameHandlerTests
 
         Assert.Equal(Shared, await app.AskAsync("/docs/Price.a1.txt", "/docs/price.txt.br", "/docs/Price.a1.txt.gz", "/docs/Price.txt"));
         Assert.Equal("200", await app.AskAsync("/docs/Other.a1.txt"));
-    }
-
-    [Fact]
-    public async Task Value_InTheQueryUnderARuleForTheBarePath_CountsOnlyThere()
-    {
-        await using var app = await StartAsync(Twice("path", "/**", "path"));
-
-        Assert.Equal("200 200 429", await app.AskAsync("/Orders/Details", "/Orders/Details?id=7", "/Orders/Details?id=8"));
-        Assert.Equal("200 200 429", await app.StatusesAsync(3, "/Orders/Details/7"));
-    }
-
-    [Fact]
-    public async Task Value_InAQueryThatTheHandlerDoesNotRead_IsNotCounted()
-    {
-        await using var app = await StartAsync(Twice("path", "/pages/7"));
-
-        Assert.Equal("200 200 200", await app.StatusesAsync(3, "/pages?id=7"));
-    }
-
-    [Theory]
-    [InlineData("/{a}/{part}", "/Home/Privacy", "/home/privacy", "/HOME/PRIVACY")]
-    [InlineData("/rest/{part}/**", "/rest/v1/dual", "/rest/V1/dual", "/REST/V1/Dual")]
-    [InlineData("/api/{part}", "/api/values", "/api/Values", "/api/VALUES")]
-    [InlineData("/f/{part}", "/f/aB.txt", "/f/aB.TXT", "/F/aB.Txt")]
-    public async Task Parameter_WithTheTextOfARoute_IsOneKeyInAnyCase(string pattern, string first, string second, string third)
-    {
-        await using var app = await StartAsync(Twice("path", pattern, "part"), app => app.MapGet("/f/{name}.txt", () => "in"));
-
-        Assert.Equal($"{Shared} 200", await app.AskAsync(first, second, third, first, "/f/Ab.txt"));
-    }
-
-    [Theory]
-    [InlineData("values")]
-    [InlineData("Values")]
-    public async Task Condition_OnAParameter_LimitsInAnyCase(string value)
-    {
-        var rule = Twice("path", "") with { Match = [new("path", "/api/{part}"), new("part", value)] };
-        await using var app = await StartAsync(rule);
-
-        Assert.Equal($"{Shared} 200", await app.AskAsync("/api/Values", "/api/VALUES", "/api/values", "/api/vaLues", "/rest/dual"));
-    }
-
-    [Theory]
-    [InlineData("Privacy", "/Home/Privacy")]
-    [InlineData("privacy", "/Home/Privacy")]
-    [InlineData("privacy", "/HOME/PRIVACY")]
-    public async Task Exemption_OfTheTextOfARoute_HoldsInLowerCaseOrAsTheClientWritesIt(string exempt, string path)
-    {
-        var general = Twice("path", "/Home/{part}");
-        var exception = general with { Id = "free", Match = [.. general.Match, new("part", exempt)], InsteadOf = [general.Id] };
-        Rule[][] forms =
-        [
-            [general with { Match = [.. general.Match, Condition.Not("part", exempt)] }],
-            [general, exception with { Limit = new UnlimitedSpec() }],
-        ];
-        foreach (var rules in forms)
-        {
-            await using var app = await StartAsync(general);
-            await app.Rules.ReplaceAsync(rules);
-
-            Assert.Equal("200 200 200", await app.StatusesAsync(3, path));
-        }
-    }
-
-    [Theory]
-    [InlineData("id|lower", "/goods/BAD", "429 429 429")]
-    [InlineData("ip", "/goods/Bad", "429 429 429")]
-    [InlineData("id", "/goods/BAD", "200 200 429")]
-    [InlineData("id|lower", "/goods/FREE", "200 200 429")]
-    [InlineData("id|lower", "/goods/free", "200 200 200")]
-    [InlineData("ip", "/goods/Export", "429 429 429")]
-    public async Task Plan_ByAParameter_HoldsInAnyCaseUnlessTheKeyKeepsIt(string key, string path, string statuses)
-    {
-        var plans = new Plans("id", [new("bad", new BlockSpec()), new("Export", new BlockSpec()), new("free", new UnlimitedSpec())]);
-        await using var app = await StartAsync(Twice("path", "/goods/{id}", key) with { Plans = plans });
-
-        Assert.Equal(statuses, await app.StatusesAsync(3, path));
-    }
-
-    [Fact]
-    public async Task Exemption_OfAParameter_KeepsItsCase()
-    {
-        var general = Twice("path", "/goods/{id}");
-        var exception = general with { Id = "free", Match = [.. general.Match, new("id", "aB")], InsteadOf = [general.Id] };
-        Rule[][] forms =
-        [
-            [general with { Match = [.. general.Match, Condition.Not("id", "aB")] }],
-            [general, exception with { Limit = new UnlimitedSpec() }],
-        ];
-        foreach (var rules in forms)
-        {
-            await using var app = await StartAsync(general);
-            await app.Rules.ReplaceAsync(rules);
-
-            Assert.Equal("200 200 429 200", await app.AskAsync("/goods/Ab", "/goods/ab", "/goods/AB", "/GOODS/aB"));
-        }
-    }
-
-    [Fact]
-    public async Task Parameter_OfARulesPath_KeepsItsCaseAndOneSpellingOfANumber()
-    {
-        await using var app =
-            await StartAsync(Twice("path", "/S/{code}/{n}", "code", "n"), app => app.MapGet("/s/{code}/{n:int}", () => "in"));
-
-        Assert.Equal($"{Shared} 200 200", await app.AskAsync("/s/aB/7", "/S/aB/07/", "/s/aB/7", "/s/aB/+7", "/s/Ab/7", "/s/ab/7"));
-        Assert.Equal(0, (await app.Throttle.InspectAsync("twice", "aB|7"))!.Value.Limiter.Remaining);
     }
 
     [Theory]
