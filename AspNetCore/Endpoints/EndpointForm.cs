@@ -15,8 +15,8 @@ internal sealed partial class EndpointForm
     private static readonly ConditionalWeakTable<RouteEndpoint, EndpointForm> Known = [];
 
     private readonly RoutePattern _pattern;
-    private readonly (string Name, Func<string, string> Normalize)[] _typed;
-    private readonly (string Name, Func<string, string> Normalize)[]? _withLongVersion;
+    private readonly TypedValue[] _typed;
+    private readonly TypedValue[]? _withLongVersion;
 
     // The default of each segment; null if it has none, or if the default chooses the action.
     private readonly string?[] _defaults;
@@ -30,21 +30,21 @@ internal sealed partial class EndpointForm
         _pattern = endpoint.RoutePattern;
         Pattern = _pattern.RawText is { } text ? $"/{text.TrimStart('/')}" : null;
         Route = Pattern is null ? null : Parameter().Replace(Pattern, match => FixedValueOf(match.Groups["name"].Value) ?? match.Value);
-        var typed =
-            from parameter in _pattern.Parameters
-            let normalize = parameter.IsCatchAll ? null : RouteValueForms.Of(parameter, HandlerParameters.TypeOf(endpoint, parameter.Name))
-            where normalize is not null && FixedValueOf(parameter.Name) is null
-            select (parameter.Name, normalize);
-        _typed = [.. typed];
+        var free = _pattern.Parameters.Where(parameter => FixedValueOf(parameter.Name) is null);
+        _typed = [.. free.Select(parameter => TypedValue.Of(endpoint, parameter)).OfType<TypedValue>()];
         var version = _pattern.Parameters.FirstOrDefault(ApiVersions.IsIn);
-        _withLongVersion = version is null ? null : [(version.Name, ApiVersions.LongFormOf), .. _typed];
+        _withLongVersion = version is null ? null : [new(version.Name, ApiVersions.LongFormOf), .. _typed];
         _defaults = [.. _pattern.PathSegments.Select(DefaultOf)];
         _hasDefaults = Array.Exists(_defaults, value => value is not null);
         _literals = new(_pattern, FixedValueOf);
         _assetName = StaticAssetNames.FindOriginal(endpoint);
-        Handlers = PageHandlers.Of(endpoint);
-        _queried = QueriedValue.Of(endpoint, choosesHandler: Handlers is not null);
-        UnusedParameter = UnusedParameterOf(endpoint);
+        if (_pattern.PathSegments is [.., { Parts: [RoutePatternParameterPart { IsOptional: true } last] }])
+        {
+            Handlers = PageHandlers.Of(endpoint, last);
+            _queried = QueriedValue.Of(endpoint, last, choosesHandler: Handlers is not null);
+            UnusedParameter = IsUnused(endpoint, last) ? last.Name : null;
+        }
+
         HasOwnHead = HasOwnHeadHandler(endpoint.Metadata);
         MayForward = _pattern.Parameters.Any(parameter => parameter.IsCatchAll)
             || endpoint.Metadata.Any(item => item.GetType().Namespace?.StartsWith("Yarp.", StringComparison.Ordinal) == true);
@@ -87,9 +87,9 @@ internal sealed partial class EndpointForm
     public IEnumerable<string?> FreeValuesOf(HttpRequest request) =>
         from parameter in _pattern.Parameters
         where !parameter.IsCatchAll && FixedValueOf(parameter.Name) is null
-        let normalize = Array.Find(_typed, form => form.Name == parameter.Name).Normalize
+        let typed = Array.Find(_typed, form => form.Name == parameter.Name)
         let value = request.RouteValues[parameter.Name] as string
-        select value is null || normalize is null ? value : normalize(value);
+        select value is null || typed is null ? value : typed.Normalize(value, request);
 
     /// <summary>Returns the request's path with one spelling of each typed value, with defaults, and without an unused value.</summary>
     /// <param name="request">The request.</param>
@@ -115,15 +115,9 @@ internal sealed partial class EndpointForm
         return WithDefaults(Respell(request, _withLongVersion));
     }
 
-    private static string? UnusedParameterOf(RouteEndpoint endpoint)
-    {
-        var isAction = endpoint.Metadata.GetMetadata<ControllerActionDescriptor>() is { AttributeRouteInfo: null };
-        return isAction
-            && endpoint.RoutePattern.PathSegments is [.., { Parts: [RoutePatternParameterPart { IsOptional: true } last] }]
-            && !HandlerParameters.ReadsRoute(endpoint, last.Name)
-                ? last.Name
-                : null;
-    }
+    private static bool IsUnused(RouteEndpoint endpoint, RoutePatternParameterPart parameter) =>
+        endpoint.Metadata.GetMetadata<ControllerActionDescriptor>() is { AttributeRouteInfo: null }
+        && !HandlerParameters.ReadsRoute(endpoint, parameter.Name);
 
     private static bool HasOwnHeadHandler(EndpointMetadataCollection metadata)
     {
@@ -163,12 +157,12 @@ internal sealed partial class EndpointForm
         return end.Length == 0 ? path : new(written + end);
     }
 
-    private PathString Respell(HttpRequest request, (string Name, Func<string, string> Normalize)[] forms)
+    private PathString Respell(HttpRequest request, TypedValue[] forms)
     {
         var segments = request.Path.Value!.Split('/').ToList();
         for (var i = 0; i < _pattern.PathSegments.Count && i + 1 < segments.Count; i++)
         {
-            segments[i + 1] = PlainSegmentOf(_pattern.PathSegments[i], request.RouteValues, forms) ?? segments[i + 1];
+            segments[i + 1] = PlainSegmentOf(_pattern.PathSegments[i], request, forms) ?? segments[i + 1];
         }
 
         var count = HasUnusedValue(request) ? _pattern.PathSegments.Count : segments.Count;
@@ -177,9 +171,9 @@ internal sealed partial class EndpointForm
 
     private bool IsPlain(HttpRequest request)
     {
-        foreach (var (name, normalize) in _typed)
+        foreach (var typed in _typed)
         {
-            if (request.RouteValues[name] is string written && normalize(written) != written)
+            if (request.RouteValues[typed.Name] is string written && typed.Normalize(written, request) != written)
             {
                 return !request.Path.HasValue;
             }
@@ -192,20 +186,19 @@ internal sealed partial class EndpointForm
         UnusedParameter is null ? Handlers?.LackThatOf(request) == true : request.RouteValues[UnusedParameter] is not null;
 
     /// <returns>Null if the segment has no typed value.</returns>
-    private static string? PlainSegmentOf(
-        RoutePatternPathSegment segment, RouteValueDictionary values, (string Name, Func<string, string> Normalize)[] forms)
+    private static string? PlainSegmentOf(RoutePatternPathSegment segment, HttpRequest request, TypedValue[] forms)
     {
         var hasTypedValue = false;
         var texts = new List<string?>();
         foreach (var part in segment.Parts)
         {
             var name = (part as RoutePatternParameterPart)?.Name;
-            var text = name is null ? (part as RoutePatternLiteralPart)?.Content : values[name] as string;
-            var normalize = Array.Find(forms, form => form.Name == name).Normalize;
-            hasTypedValue |= normalize is not null && text is not null;
+            var text = name is null ? (part as RoutePatternLiteralPart)?.Content : request.RouteValues[name] as string;
+            var typed = Array.Find(forms, form => form.Name == name);
+            hasTypedValue |= typed is not null && text is not null;
 
             // A separator stands before an optional value.
-            var plain = text is null || normalize is null ? text : normalize(text);
+            var plain = text is null || typed is null ? text : typed.Normalize(text, request);
             texts.Add(part is RoutePatternSeparatorPart separator ? separator.Content : plain);
         }
 

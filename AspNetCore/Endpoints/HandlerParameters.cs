@@ -3,6 +3,7 @@ using System.Reflection;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Metadata;
 using Microsoft.AspNetCore.Mvc.Abstractions;
+using Microsoft.AspNetCore.Mvc.Infrastructure;
 using Microsoft.AspNetCore.Mvc.ModelBinding;
 using Microsoft.AspNetCore.Mvc.RazorPages;
 
@@ -21,7 +22,8 @@ internal static class HandlerParameters
     public static bool ReadsRoute(Endpoint endpoint, string name) =>
         AllOf(endpoint, name).Any(bound => bound.Source != BindingSource.Query);
 
-    private static IEnumerable<BoundValue> AllOf(Endpoint endpoint, string name)
+    /// <summary>Returns the parameters and properties that take a value of this name.</summary>
+    public static IEnumerable<BoundValue> AllOf(Endpoint endpoint, string name)
     {
         var all = endpoint.Metadata.GetMetadata<ActionDescriptor>() is { } action ? OfAction(action) : OfDelegate(endpoint);
         return all.Where(bound => name.Equals(bound.Name, StringComparison.OrdinalIgnoreCase));
@@ -30,7 +32,7 @@ internal static class HandlerParameters
     private static IEnumerable<BoundValue> OfDelegate(Endpoint endpoint) =>
         from bound in endpoint.Metadata.GetOrderedMetadata<IParameterBindingMetadata>()
         let fromRoute = bound.ParameterInfo.GetCustomAttributes(inherit: true).OfType<IFromRouteMetadata>().FirstOrDefault()
-        select new BoundValue(fromRoute?.Name ?? bound.Name, bound.ParameterInfo.ParameterType, BindingSource.Path);
+        select new BoundValue(fromRoute?.Name ?? bound.Name, bound.ParameterInfo.ParameterType, BindingSource.Path, bound.ParameterInfo);
 
     private static IEnumerable<BoundValue> OfAction(ActionDescriptor action)
     {
@@ -40,7 +42,7 @@ internal static class HandlerParameters
         [
             .. from bound in all
                let binding = bound.BindingInfo
-               select new BoundValue(binding?.BinderModelName ?? bound.Name, bound.ParameterType, binding?.BindingSource),
+               select new BoundValue(binding?.BinderModelName ?? bound.Name, bound.ParameterType, binding?.BindingSource, MemberOf(bound)),
         ];
         return own.Concat(own.SelectMany(PropertiesOf));
     }
@@ -51,8 +53,12 @@ internal static class HandlerParameters
         let attributes = property.GetCustomAttributes(inherit: true)
         let fromRoute = attributes.OfType<IFromRouteMetadata>().FirstOrDefault()
         let source = attributes.OfType<IBindingSourceMetadata>().FirstOrDefault()?.BindingSource ?? model.Source
-        select new BoundValue(fromRoute?.Name ?? property.Name, property.PropertyType, source);
+        select new BoundValue(fromRoute?.Name ?? property.Name, property.PropertyType, source, property, model);
 
-    /// <summary>A parameter or a property. Without a source, it takes its value from the form, the route or the query.</summary>
-    private sealed record BoundValue(string Name, Type Type, BindingSource? Source);
+    private static ICustomAttributeProvider? MemberOf(ParameterDescriptor bound) => bound switch
+    {
+        IParameterInfoParameterDescriptor parameter => parameter.ParameterInfo,
+        IPropertyInfoParameterDescriptor property => property.PropertyInfo,
+        _ => null,
+    };
 }

@@ -16,13 +16,11 @@ internal sealed class PageHandlers(CompiledPageActionDescriptor page)
     public IReadOnlyList<string> NamedMethods { get; } =
         [.. page.HandlerMethods.Where(handler => handler.Name is not null).Select(MethodOf).Distinct(StringComparer.Ordinal)];
 
-    /// <summary>Returns those of an endpoint; null if it is no such page.</summary>
-    public static PageHandlers? Of(RouteEndpoint endpoint)
-    {
-        var endsInHandler = endpoint.RoutePattern.PathSegments is [.., { Parts: [RoutePatternParameterPart { IsOptional: true } last] }]
-            && last.Name.Equals(Parameter, AnyCase);
-        return endsInHandler && endpoint.Metadata.GetMetadata<CompiledPageActionDescriptor>() is { } page ? new(page) : null;
-    }
+    /// <summary>Returns those of an endpoint whose route ends in an optional parameter; null if it is no such page.</summary>
+    public static PageHandlers? Of(RouteEndpoint endpoint, RoutePatternParameterPart last) =>
+        last.Name.Equals(Parameter, AnyCase) && endpoint.Metadata.GetMetadata<CompiledPageActionDescriptor>() is { } page
+            ? new(page)
+            : null;
 
     /// <summary>Whether the path names a handler that the page lacks for this method. The page then runs its default handler.</summary>
     public bool LackThatOf(HttpRequest request) => request.RouteValues[Parameter] is string name

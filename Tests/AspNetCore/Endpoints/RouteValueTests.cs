@@ -82,10 +82,10 @@ public sealed class RouteValueTests
     [InlineData(".")]
     public async Task Value_ThatNoPathCouldSpell_StillCounts(string value)
     {
-        await using var app = await StartAsync(Twice("path", "/Orders/Details/{id}", "id"));
+        await using var app = await StartAsync(Twice("path", "/Orders/Named/{id}", "id"));
 
-        Assert.Equal("200 200 429", await app.StatusesAsync(3, $"/Orders/Details?id={value}"));
-        Assert.Equal("200 200 429", await app.StatusesAsync(3, $"/Orders/Details?id={new string('/', 4_000)}{value}"));
+        Assert.Equal("200 200 429", await app.StatusesAsync(3, $"/Orders/Named?id={value}"));
+        Assert.Equal("200 200 429", await app.StatusesAsync(3, $"/Orders/Named?id={new string('/', 4_000)}{value}"));
     }
 
     [Fact]

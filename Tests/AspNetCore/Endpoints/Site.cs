@@ -23,7 +23,22 @@ public static class Site
 
         public string Show([FromRoute] int? id) => $"order {id}";
 
+        public string Named(string? id) => $"order {id}";
+
         public string Find([FromQuery] int? id) => $"order {id}";
+    }
+
+    public sealed class CatalogController : Controller
+    {
+        public string List(int id = 1) => $"{id}";
+
+        public string Day([FromRoute] DayOfWeek id = DayOfWeek.Friday) => $"{id}";
+
+        public string Price([FromRoute] decimal id) => $"{id}";
+
+        public string Model(Selection selection) => $"{selection?.Id}";
+
+        public string Coded([ModelBinder<InvalidValueTests.LengthBinder>] int id) => $"{id}";
     }
 
     [ApiController]
@@ -58,4 +73,10 @@ public static class Site
         [HttpGet("/item")]
         public string Item(int id) => $"item {id}";
     }
+}
+
+/// <summary>A model whose property has the name of a route's parameter.</summary>
+public sealed class Selection
+{
+    public Guid Id { get; set; }
 }

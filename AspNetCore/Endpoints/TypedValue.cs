@@ -1,0 +1,21 @@
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing.Patterns;
+
+namespace Throttle.AspNetCore.Endpoints;
+
+/// <summary>A parameter of a route whose handler cannot tell some texts apart.</summary>
+/// <param name="Name">The name of the parameter.</param>
+/// <param name="Form">Gives a text of its type one spelling.</param>
+/// <param name="Fallback">Knows the value for other texts; null if they do not reach the handler.</param>
+internal sealed record TypedValue(string Name, Func<string, string> Form, BindingFallback? Fallback = null)
+{
+    /// <summary>Returns that of a parameter; null if each text is another value.</summary>
+    public static TypedValue? Of(Endpoint endpoint, RoutePatternParameterPart parameter)
+    {
+        var form = parameter.IsCatchAll ? null : RouteValueForms.Of(parameter, HandlerParameters.TypeOf(endpoint, parameter.Name));
+        return form is null ? null : new(parameter.Name, form, BindingFallback.Of(endpoint, parameter.Name));
+    }
+
+    /// <summary>Returns the one spelling of the value that the handler gets for a text.</summary>
+    public string Normalize(string text, HttpRequest request) => Form(Fallback?.FindFor(text, request) ?? text);
+}
