@@ -37,6 +37,7 @@ internal sealed partial class EndpointForm
         _defaults = [.. _pattern.PathSegments.Select(DefaultOf)];
         _hasDefaults = Array.Exists(_defaults, value => value is not null);
         _literals = new(_pattern, FixedValueOf);
+        OtherCase = OtherCase.Of(endpoint, FixedValueOf);
         _assetName = StaticAssetNames.FindOriginal(endpoint);
         if (_pattern.PathSegments is [.., { Parts: [RoutePatternParameterPart { IsOptional: true } last] }])
         {
@@ -63,6 +64,9 @@ internal sealed partial class EndpointForm
 
     /// <summary>The handlers of a page whose path may name one; otherwise null.</summary>
     public PageHandlers? Handlers { get; }
+
+    /// <summary>Spells the route's paths in another case; null if they have no such spelling.</summary>
+    public OtherCase? OtherCase { get; }
 
     /// <summary>Whether <see cref="PlainPathOf"/> can differ from the path of a request.</summary>
     public bool HasOtherPaths => _typed.Length > 0 || _hasDefaults || _queried is not null || UnusedParameter is not null;

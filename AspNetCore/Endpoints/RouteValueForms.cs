@@ -21,8 +21,18 @@ internal static class RouteValueForms
             return ApiVersions.ShortFormOf;
         }
 
+        return TypesOf(parameter, bound).Select(Of).FirstOrDefault(form => form is not null);
+    }
+
+    /// <summary>Whether the values of a parameter are names in any case.</summary>
+    /// <inheritdoc cref="Of(RoutePatternParameterPart, Type)" path="/param"/>
+    public static bool HasNames(RoutePatternParameterPart parameter, Type? bound) =>
+        TypesOf(parameter, bound).Any(type => type.IsEnum || type == typeof(bool));
+
+    private static IEnumerable<Type> TypesOf(RoutePatternParameterPart parameter, Type? bound)
+    {
         var types = parameter.ParameterPolicies.Select(policy => TypeOf(policy.Content)).Append(bound).OfType<Type>();
-        return types.Select(type => Of(Nullable.GetUnderlyingType(type) ?? type)).FirstOrDefault(form => form is not null);
+        return types.Select(type => Nullable.GetUnderlyingType(type) ?? type);
     }
 
     private static Type? TypeOf(string? constraint) => constraint?.Split('(')[0].ToUpperInvariant() switch

@@ -15,6 +15,9 @@ internal readonly struct PathAliases(HttpRequest request, ThrottleMiddlewareOpti
 
     private bool HasBases => request.PathBase.HasValue || options.PathBases != PathBases.None;
 
+    /// <summary>Whether a segment may name a plan. The rules of a server are not known here.</summary>
+    private bool MayChoosePlan => options.IgnoresPathCase && options.FindRules?.Invoke()?.HasPlansByParameter != false;
+
     /// <summary>Adds one path, unless the list has it.</summary>
     public static void Add(List<(string Name, string Value)> aliases, PathString path)
     {
@@ -38,7 +41,8 @@ internal readonly struct PathAliases(HttpRequest request, ThrottleMiddlewareOpti
         var longPath = form?.FindLongPath(request);
         var queried = form?.FindQueriedPath(plain, request);
         var sent = SentPath.FindRewritten(request);
-        var hasOthers = plain.Value != request.Path.Value || longPath is not null || queried is not null || sent is not null;
+        var otherCase = form?.OtherCase is { } speller && MayChoosePlan ? speller.Spell(queried ?? plain) : default(PathString?);
+        var hasOthers = plain.Value != request.Path.Value || (longPath ?? queried ?? sent ?? otherCase) is not null;
         if (plain.Value == path && !hasOthers && !mayHaveParameters && !HasBases)
         {
             return spellings;
@@ -46,11 +50,11 @@ internal readonly struct PathAliases(HttpRequest request, ThrottleMiddlewareOpti
 
         aliases ??= [];
         spellings |= AddWithBases(aliases, plain);
-        foreach (var other in (ReadOnlySpan<PathString>)[longPath ?? plain, request.Path, queried ?? plain, sent ?? plain])
+        foreach (var other in (ReadOnlySpan<PathString?>)[longPath, request.Path, queried, sent, otherCase])
         {
-            if (other.Value != plain.Value)
+            if (other is { } known && known.Value != plain.Value)
             {
-                AddWithBases(aliases, other);
+                AddWithBases(aliases, known);
             }
         }
 

@@ -71,6 +71,12 @@ public sealed partial class RuleSet
     /// <summary>The names of all attributes that a rule reads.</summary>
     internal FrozenSet<string> ReadAttributes => field ??= Rules.SelectMany(RuleNames.ReadBy).ToFrozenSet(StringComparer.Ordinal);
 
+    /// <summary>Whether a name in braces in a path's pattern may choose a plan.</summary>
+    internal bool HasPlansByParameter => PlanParameters.Length > 0;
+
+    private string?[] PlanParameters =>
+        field ??= [.. Rules.Select(rule => rule.Plans?.By).Intersect(RuleView.ParametersOf(Rules.SelectMany(rule => rule.Match)))];
+
     /// <summary>Returns the index in <see cref="Rules"/> of the rule with this id, or -1.</summary>
     public int IndexOf(string ruleId) => _indexes.TryGetValue(ruleId, out var index) ? index : -1;
 

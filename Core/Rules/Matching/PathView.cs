@@ -48,6 +48,23 @@ internal sealed class PathView(string attribute, IEnumerable<string> patterns)
         return Spelling.OfValue(attribute, path, request.Ignores);
     }
 
+    /// <summary>Whether two aliases differ only in case, and give a parameter both this value and another case of it.</summary>
+    public bool HasInSeveralCases(in Attributes request, string parameter, string value)
+    {
+        var readings = new List<(string Alias, string? Value)>();
+        foreach (var (name, alias) in request.Aliases)
+        {
+            var parameters = new List<(string Name, string Value)>();
+            if (name == attribute && ReadLoosely(alias, request, parameters) is not null)
+            {
+                readings.Add((alias, parameters.Find(found => found.Name == parameter).Value));
+            }
+        }
+
+        var paths = readings.GroupBy(reading => reading.Alias, reading => reading.Value, StringComparer.OrdinalIgnoreCase);
+        return paths.Any(values => values.Contains(value) && values.Any(other => other != value));
+    }
+
     private static string WithoutLastSlash(string path) => path is [_, .., '/'] ? path[..^1] : path;
 
     private string? ReadUnmatched(in Attributes request)

@@ -28,8 +28,10 @@ internal sealed class RuleView
     /// <summary>The attributes that the rule reads, and that a pattern can supply.</summary>
     public string[] Parameters { get; }
 
-    /// <summary>Whether a parameter chooses the plan, and no key has its case. Other cases of it then belong to the same caller.</summary>
-    private bool HasPlansInAnyCase { get; init; }
+    private bool HasPlansByParameter { get; init; }
+
+    /// <summary>Whether a key has the case of the value that chooses the plan. If not, its other cases belong to the same caller.</summary>
+    private bool KeepsCaseOfPlans { get; init; }
 
     /// <summary>Returns the view of each rule, which is null for most; null if all are.</summary>
     /// <param name="rules">Valid rules.</param>
@@ -83,7 +85,7 @@ internal sealed class RuleView
             Replace(all, condition.Attribute, MatchingAliasOf(condition, request), request);
         }
 
-        if (HasPlansInAnyCase)
+        if (HasPlansByParameter)
         {
             RespellPlan(all, request);
         }
@@ -112,10 +114,10 @@ internal sealed class RuleView
             where Spelling.IsMethod(name)
             from condition in matches[name]
             select new CompiledCondition(condition with { Patterns = [.. condition.Patterns.Select(text => text.ToUpperInvariant())] });
-        var keepsCase = rule.Key.Any(part => part.Attribute == rule.Plans?.By && part.Normalize("A") != part.Normalize("a"));
         return new(parameters, [.. paths], [.. methods], rule.Plans)
         {
-            HasPlansInAnyCase = rule.Plans is { } plans && parameters.Contains(plans.By) && !keepsCase,
+            HasPlansByParameter = rule.Plans is { } plans && parameters.Contains(plans.By),
+            KeepsCaseOfPlans = rule.Key.Any(part => part.Attribute == rule.Plans?.By && part.Normalize("A") != part.Normalize("a")),
         };
     }
 
@@ -180,12 +182,32 @@ internal sealed class RuleView
     {
         var name = _plans!.By;
         var anyCase = request.Spellings.HasFlag(OtherSpellings.PathCase) || request.Ignores.HasFlag(IgnoredSpelling.PathCase);
-        if (anyCase && request.Find(name) is null && all.Find(item => item.Name == name).Value is { } value)
+        var place = anyCase && request.Find(name) is null ? all.FindIndex(item => item.Name == name) : -1;
+        if (place < 0 || PlanNamedBy(name, all[place].Value) is not null)
         {
-            var plan = _plans.All.FirstOrDefault(plan => plan.Value.Equals(value, StringComparison.OrdinalIgnoreCase));
-            Replace(all, name, plan?.Value, request);
+            return;
+        }
+
+        var value = all[place].Value;
+        if (_plans.All.FirstOrDefault(plan => plan.Value.Equals(value, StringComparison.OrdinalIgnoreCase)) is not { } named)
+        {
+            return;
+        }
+
+        if (IsOneValueInAnyCase(name, value, request))
+        {
+            all[place] = (name, named.Value);
+        }
+        else if (!KeepsCaseOfPlans)
+        {
+            Replace(all, name, named.Value, request);
         }
     }
+
+    /// <summary>Whether the handler cannot see the case of a parameter. The middleware has one spelling of a GUID.</summary>
+    private bool IsOneValueInAnyCase(string name, string value, Attributes request) =>
+        (request.Ignores.HasFlag(IgnoredSpelling.PathCase) && Guid.TryParseExact(value, "D", out _))
+        || Array.Exists(_paths, view => view.HasInSeveralCases(request, name, value));
 
     private Plan? PlanNamedBy(string name, string value) =>
         name == _plans?.By ? _plans.All.FirstOrDefault(plan => plan.Value == value) : null;

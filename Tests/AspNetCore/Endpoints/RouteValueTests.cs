@@ -165,6 +165,43 @@ public sealed class RouteValueTests
         Assert.Equal(statuses, await app.StatusesAsync(3, path));
     }
 
+    [Theory]
+    [InlineData("Privacy", "/Home/Privacy", "/home/privacy", "/HOME/PRIVACY")]
+    [InlineData("privacy", "/Home/Privacy", "/home/privacy", "/HOME/PRIVACY")]
+    [InlineData("Values", "/api/Values", "/api/values", "/api/VALUES")]
+    [InlineData("monday", "/day/Monday", "/day/1", "/day/01")]
+    [InlineData(
+        "0F8FAD5B-D9CB-469F-A165-70867728950E",
+        "/g/0F8FAD5B-D9CB-469F-A165-70867728950E",
+        "/g/0f8fad5b-d9cb-469f-a165-70867728950e",
+        "/g/0f8fad5bd9cb469fa16570867728950e")]
+    public async Task Plan_ForAValueWhoseCaseTheHandlerCannotSee_HoldsInAnyCase(string plan, string first, string second, string third)
+    {
+        var cases = new[] { (LimitBy.SlidingLog("one", 1, "1h").Limit, "200 429 429"), (new UnlimitedSpec(), "200 200 200") };
+        foreach (var (limit, statuses) in cases)
+        {
+            var rule = Twice("path", "/*/{part}", "part") with { Plans = new("part", [new(plan, limit)]) };
+            await using var app = await StartAsync(rule, app =>
+            {
+                app.MapGet("/day/{day}", ([FromRoute] DayOfWeek day) => "in");
+                app.MapGet("/g/{id:guid}", () => "in");
+            });
+
+            Assert.Equal(statuses, await app.AskAsync(first, second, third));
+        }
+    }
+
+    [Fact]
+    public async Task Plan_ForAValueBesideTheTextOfARoute_KeepsItsCase()
+    {
+        var plans = new Plans("code", [new("aB", new UnlimitedSpec())]);
+        await using var app =
+            await StartAsync(Twice("path", "/Go/{code}", "code") with { Plans = plans }, app => app.MapGet("/Go/{code}", () => "in"));
+
+        Assert.Equal("200 200 200", await app.StatusesAsync(3, "/go/aB"));
+        Assert.Equal("200 200 429 200", await app.AskAsync("/Go/ab", "/go/ab", "/GO/ab", "/go/Ab"));
+    }
+
     [Fact]
     public async Task Exemption_OfAParameter_KeepsItsCase()
     {
