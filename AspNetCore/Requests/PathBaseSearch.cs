@@ -1,5 +1,7 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Builder.Extensions;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.Options;
 using Throttle.AspNetCore.Pipelines;
@@ -19,6 +21,10 @@ internal sealed class PathBaseSearch(IOptions<ThrottleMiddlewareOptions> options
         next(app);
     };
 
+    /// <summary>A Native AOT program keeps the constructors of middleware only if its code may use it.</summary>
+    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "An annotation would keep them in every program.")]
+    private static bool HasConstructors(Type middleware) => middleware.GetConstructors().Length > 0;
+
     private void Take(PipelineWalk walk)
     {
         options.Value.PathBases = PathBases.Of(walk.Steps);
@@ -30,10 +36,12 @@ internal sealed class PathBaseSearch(IOptions<ThrottleMiddlewareOptions> options
             var early = walk.Steps.Where(step => step is { IsBase: false, IsLimited: false, Prefix.HasValue: true });
             options.Value.EarlyBranches = [.. early.Select(step => step.Prefix)];
         }
-        else if (walk.HasBranch)
+        else if (walk.HasBranch && HasConstructors(typeof(UsePathBaseMiddleware)))
         {
-            log.Inform("In a Native AOT program, Throttle finds the UsePathBase of a Map or MapWhen only if it is the first call in that "
-                + "branch. Otherwise, give a rule its paths both with and without that base");
+            // If it has found no base at all, then that of the program is hidden.
+            var tell = options.Value.PathBases == PathBases.None ? log.Warn : log.Inform;
+            tell("In a Native AOT program, Throttle finds the UsePathBase of a Map or MapWhen only if it is the first call in that "
+                + "branch. Otherwise clients can avoid a rule by adding or omitting the base, so move UsePathBase there");
         }
     }
 }
