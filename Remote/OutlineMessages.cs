@@ -27,6 +27,7 @@ internal static class OutlineMessages
         Methods = { path.Methods },
         ReadsQuery = path.ReadsQuery,
         Routes = { path.Routes },
+        FormValues = { path.FormValues },
     };
 
     private static Wire.Page MessageOf(PageOutline page) => new() { Name = page.Name, Rules = { page.Rules }, Methods = { page.Methods } };

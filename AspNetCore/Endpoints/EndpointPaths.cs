@@ -38,9 +38,10 @@ internal static class EndpointPaths
         var pattern = Write(parameter => parameter.IsCatchAll ? "**" : $"{{{parameter.Name}}}");
         var example = Write(_ => "~");
         var methods = endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()?.HttpMethods ?? [];
-        var readsQuery = free.TrueForAll(parameter => HandlerParameters.MayQuery(endpoint, parameter.Name));
+        var unsourced = free.Select(parameter => parameter.Name).Where(name => HandlerParameters.MayQuery(endpoint, name)).ToList();
+        var readsQuery = unsourced.Count == free.Count;
         string[] routes = form.Route is null ? [] : [.. new[] { form.Route, form.Pattern! }.Distinct(StringComparer.Ordinal)];
-        return new(endpoint.DisplayName ?? "", pattern, example, free.Count, methods, readsQuery, routes);
+        return new(endpoint.DisplayName ?? "", pattern, example, free.Count, methods, readsQuery, routes) { FormValues = unsourced };
 
         // A version does not count, because a route without it can serve the same version. Nor does a parameter that the action ignores.
         bool IsValueOfHandler(RoutePatternParameterPart parameter) => form.FixedValueOf(parameter.Name) is null

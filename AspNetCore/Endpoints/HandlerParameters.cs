@@ -15,7 +15,7 @@ internal static class HandlerParameters
     /// <summary>Returns the type to which a route value is bound; null if the handler has no such parameter or property.</summary>
     public static Type? TypeOf(Endpoint endpoint, string name) => AllOf(endpoint, name).FirstOrDefault()?.Type;
 
-    /// <summary>Whether the handler takes a route value from the query, if the path lacks it.</summary>
+    /// <summary>Whether the handler takes a route value from a form, and from the query if the path lacks it.</summary>
     public static bool MayQuery(Endpoint endpoint, string name) => AllOf(endpoint, name).Any(bound => bound.Source is null);
 
     /// <summary>Whether the handler may take a value from the path. It does not if it binds that name only from the query.</summary>

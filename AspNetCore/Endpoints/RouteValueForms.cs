@@ -25,7 +25,6 @@ internal static class RouteValueForms
     }
 
     /// <summary>Whether the values of a parameter are names in any case.</summary>
-    /// <inheritdoc cref="Of(RoutePatternParameterPart, Type)" path="/param"/>
     public static bool HasNames(RoutePatternParameterPart parameter, Type? bound) =>
         TypesOf(parameter, bound).Any(type => type.IsEnum || type == typeof(bool));
 

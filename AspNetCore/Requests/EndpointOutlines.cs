@@ -28,13 +28,13 @@ internal static class EndpointOutlines
     public static IEnumerable<string> MethodsOf(CompiledPageActionDescriptor page) =>
         page.HandlerMethods.Select(handler => handler.HttpMethod);
 
-    /// <summary>Returns the handlers with several paths, and the others whose path looks like one of these with a value.</summary>
+    /// <summary>Returns the handlers that a rule can miss, and the others whose path looks like one of these with a value.</summary>
     private static IEnumerable<HandlerPath[]> WorthComparing(List<HandlerPath[]> handlers)
     {
-        var patterns = handlers.Where(paths => paths.Length > 1).SelectMany(paths => paths, (_, path) => path.Pattern)
+        var patterns = handlers.Where(NamedValues.CanBeMissed).SelectMany(paths => paths, (_, path) => path.Pattern)
             .Where(NamedValues.CanBeNamed)
             .ToLookup(DepthOf);
-        return handlers.Where(paths => paths.Length > 1 || IsRival(paths[0].Example));
+        return handlers.Where(paths => NamedValues.CanBeMissed(paths) || IsRival(paths[0].Example));
 
         bool IsRival(string example) => patterns[DepthOf(example)].Any(pattern => NamedValues.Takes(pattern, example));
 

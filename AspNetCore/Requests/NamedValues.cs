@@ -1,32 +1,34 @@
+using System.Text.RegularExpressions;
 using Throttle.Core.Outlines;
 
 namespace Throttle.AspNetCore.Requests;
 
 /// <summary>Finds the handlers for which a rule's pattern names a value, as <c>/orders/7</c> does for <c>/orders/{id}</c>.</summary>
-internal sealed class NamedValues(ApplicationOutline outline)
+internal sealed partial class NamedValues(ApplicationOutline outline)
 {
     private const StringComparison AnyCase = StringComparison.OrdinalIgnoreCase;
 
     private readonly List<(HandlerPath[] Handler, HandlerPath Path, string[] Segments)> _paths =
     [
         .. from handler in outline.Handlers
-           where handler.Length > 1
+           where CanBeMissed(handler)
            from path in handler
            where CanBeNamed(path.Pattern)
            from pathBase in outline.PathBases.Prepend("")
            select (handler, path, (pathBase + path.Pattern).Split('/')),
     ];
 
-    /// <summary>
-    /// Whether a rule can name a value of a handler's pattern. The constraints of a route are not known here, so one that starts with a
-    /// parameter, such as a culture, would seem to take the first segment of every rule.
-    /// </summary>
-    public static bool CanBeNamed(string pattern) => HasParameter(pattern) && !pattern.StartsWith("/{", StringComparison.Ordinal);
+    /// <summary>Whether a client has another way to a value of a handler: a second path, or a form.</summary>
+    public static bool CanBeMissed(HandlerPath[] handler) => handler is [_, _, ..] or [{ FormValues.Count: > 0 }];
+
+    /// <summary>Whether a rule can name a value of a handler's pattern. One without any text of its own would take every rule.</summary>
+    public static bool CanBeNamed(string pattern) =>
+        HasParameter(pattern) && Array.Exists(pattern.Split('/'), segment => segment is [not '{', ..]);
 
     /// <summary>Whether an example is a path of a handler's pattern.</summary>
     public static bool Takes(string pattern, string example) => Read(pattern.Split('/'), example.Split('/'), isWhole: true) is not null;
 
-    /// <summary>Returns these handlers, with the values in the examples of all their paths.</summary>
+    /// <summary>Returns these handlers, with the values in the examples of all their paths. They keep only these form values.</summary>
     /// <param name="pattern">The pattern of a rule.</param>
     /// <param name="serves">Whether a path is for the rule's methods.</param>
     public IEnumerable<HandlerPath[]> HandlersNamedBy(string pattern, Func<HandlerPath, bool> serves)
@@ -34,7 +36,8 @@ internal sealed class NamedValues(ApplicationOutline outline)
         var segments = pattern.Split('/');
         foreach (var (handler, path, ofPath) in _paths)
         {
-            if (Read(ofPath, segments, isWhole: false) is { Count: > 0 } values && !HasRival(handler, WithValues(path, values), serves))
+            var values = FitsStart(path, ofPath, segments) ? Read(ofPath, segments, isWhole: false) : null;
+            if (values is { Count: > 0 } && !HasRival(handler, WithValues(path, values), serves))
             {
                 yield return Array.ConvertAll(handler, other => WithValues(other, values));
             }
@@ -42,6 +45,26 @@ internal sealed class NamedValues(ApplicationOutline outline)
     }
 
     private static bool HasParameter(string pattern) => pattern.Contains('{', StringComparison.Ordinal);
+
+    /// <summary>
+    /// The constraints of a route are not known here, so a first parameter would seem to take every text. It takes only a wildcard or a
+    /// culture, from a rule that goes on with the route's own text.
+    /// </summary>
+    private static bool FitsStart(HandlerPath path, string[] ofPath, string[] segments)
+    {
+        if (!path.Pattern.StartsWith("/{", StringComparison.Ordinal))
+        {
+            return true;
+        }
+
+        var first = ofPath.Length - path.Pattern.AsSpan().Count('/');
+        var later = ofPath.Zip(segments).Skip(first + 1);
+        var hasOwnText = later.Any(pair => !HasParameter(pair.First) && pair.First.Equals(pair.Second, AnyCase));
+        return hasOwnText && WildcardOrCulture().IsMatch(segments[first]);
+    }
+
+    [GeneratedRegex(@"^(\*|\{\w+\}|[a-zA-Z]{2}(-[a-zA-Z]{2,4})*)$", RegexOptions.ExplicitCapture, Timeout.Infinite)]
+    private static partial Regex WildcardOrCulture();
 
     /// <summary>Returns the values that the segments of a rule or of an example give a path; null if they do not fit it.</summary>
     private static List<(string Name, string Value)>? Read(string[] ofPath, string[] segments, bool isWhole)
@@ -96,7 +119,8 @@ internal sealed class NamedValues(ApplicationOutline outline)
     private static HandlerPath WithValues(HandlerPath path, List<(string Name, string Value)> values)
     {
         var segments = path.Pattern.Split('/').Zip(path.Example.Split('/'), Fill);
-        return path with { Example = string.Join('/', segments) };
+        var named = path.FormValues.Intersect(values.Select(value => value.Name), StringComparer.OrdinalIgnoreCase);
+        return path with { Example = string.Join('/', segments), FormValues = [.. named] };
 
         string Fill(string ofPattern, string ofExample)
         {

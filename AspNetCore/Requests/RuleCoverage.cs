@@ -19,6 +19,8 @@ internal sealed class RuleCoverage(ApplicationOutline outline)
 
     private NamedValues Values => field ??= new(outline);
 
+    private FormOverrides Forms => field ??= new(outline, Values);
+
     /// <summary>Returns the rules that limit requests under conditions.</summary>
     public static IEnumerable<Rule> LimitsOf(RuleSet rules) => rules.Rules.Select(rules.AsMatched)
         .Where(rule => rule is { OnlyByName: false, Mode: not RuleMode.Off, Limit: not UnlimitedSpec, Match.Count: > 0 })
@@ -97,7 +99,9 @@ internal sealed class RuleCoverage(ApplicationOutline outline)
             from pattern in ofPath.Source.Patterns.Take(MostPatternsWithValues)
             from handler in Values.HandlersNamedBy(pattern, path => Serves(path, ofMethod))
             select Array.ConvertAll(handler, Spell);
-        return comparison.FindPartial(Handlers, MustCover) ?? comparison.FindPartial(named, MustCoverValue);
+        return comparison.FindPartial(Handlers, MustCover)
+            ?? comparison.FindPartial(named, MustCoverValue)
+            ?? Forms.Find(rule, ofPath, path => Serves(path, ofMethod));
     }
 
     private SpelledPath Spell(HandlerPath path)

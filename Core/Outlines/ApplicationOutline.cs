@@ -4,7 +4,8 @@ namespace Throttle.Core.Outlines;
 
 /// <summary>The endpoints of a web application as plain data, which any process that has the rules can compare with them.</summary>
 /// <param name="Handlers">
-/// The paths of each handler that has several, and asks the matching rules. Also handlers whose one path looks like a value of these.
+/// The paths of each handler that asks the matching rules, if it has several or takes a value of them from a form. Also handlers whose
+/// one path looks like a value of these.
 /// </param>
 /// <param name="Pages">The Razor pages that name rules.</param>
 /// <param name="PathBases">The prefixes that a request may have before each path.</param>

@@ -15,4 +15,8 @@ internal sealed record HandlerPath(
     long Values,
     IReadOnlyList<string> Methods,
     bool ReadsQuery,
-    IReadOnlyList<string> Routes);
+    IReadOnlyList<string> Routes)
+{
+    /// <summary>The names of the parameters whose values the handler takes from a form, if the request has one.</summary>
+    public IReadOnlyList<string> FormValues { get; init; } = [];
+}

@@ -13,6 +13,7 @@ internal static class RemoteOutlines
     private const int MaxNamedRules = 2_000;
     private const int MaxMethods = 16;
     private const int MaxRoutes = 2;
+    private const int MaxFormValues = 16;
     private const int MaxTextLength = 1_000;
 
     /// <exception cref="ApiProblemException">A field is out of range.</exception>
@@ -50,7 +51,11 @@ internal static class RemoteOutlines
         CheckText($"{field}.example", path.Example, MaxTextLength);
         CheckList($"{field}.methods", path.Methods, MaxMethods, ApiLimits.MaxNameLength);
         CheckList($"{field}.routes", path.Routes, MaxRoutes, MaxTextLength);
-        return new(path.Endpoint, path.Pattern, path.Example, path.Values, path.Methods, path.ReadsQuery, path.Routes);
+        CheckList($"{field}.form_values", path.FormValues, MaxFormValues, ApiLimits.MaxNameLength);
+        return new(path.Endpoint, path.Pattern, path.Example, path.Values, path.Methods, path.ReadsQuery, path.Routes)
+        {
+            FormValues = path.FormValues,
+        };
     }
 
     private static PageOutline Read(Wire.Page page, int index)

@@ -133,12 +133,12 @@ public sealed class SetupWarningTests
     [Fact]
     public async Task Pattern_WithoutTheParameterOfTheKey_IsNamedAtItsFirstRequest()
     {
-        var rule = Twice("path", "", "id") with { Match = [new("path", ["/Orders/Details/{id}", "/Orders/Details"])] };
+        var rule = Twice("path", "", "id") with { Match = [new("path", ["/Orders/Show/{id}", "/Orders/Show"])] };
         await using var app = await StartAsync(rule);
 
-        await app.AskAsync("/Orders/Details/7", "/Orders/Details?id=7");
+        await app.AskAsync("/Orders/Show/7");
         app.AssertLogged(null);
-        await app.AskAsync("/Orders/Details");
+        await app.AskAsync("/Orders/Show");
         app.AssertLogged("they lack the attribute 'id'");
     }
 
@@ -169,7 +169,7 @@ public sealed class SetupWarningTests
     [InlineData("path", "/Orders/Details/{id}", "but not '/Orders/Details'")]
     [InlineData("path", "/Orders/Details/{id}", "or bind the value with [FromRoute]")]
     [InlineData("path", "/Orders/Show/{id}", null)]
-    [InlineData("path", "/Orders/Details/7", null)]
+    [InlineData("path", "/Orders/Show/7", null)]
     [InlineData("path", "/Home/Index", "but not '/Home' or '/'")]
     [InlineData("path", "\\/Home/Index", null)]
     [InlineData("path", "/signin", "but not '/logon'")]
@@ -219,6 +219,20 @@ public sealed class SetupWarningTests
             Twice("path", pattern), app => app.MapControllerRoute("local", "{culture:length(2)}/{controller=Home}/{action=Index}/{id?}"));
 
         app.AssertLogged(null);
+    }
+
+    [Theory]
+    [InlineData("/en/Account/Login", "it matches '/{culture}/Account/Login', but not '/Account/Login'")]
+    [InlineData("/pt-BR/Account/**", "but not '/Account/Login'")]
+    [InlineData("/*/Orders/Show/7", "it matches '/{culture}/Orders/Show/{id}', but not '/Orders/Show/{id}'")]
+    [InlineData("/en/**", null)]
+    [InlineData("/**/Orders/Show/7", null)]
+    public async Task Rule_ThatNamesAValueUnderACulture_IsComparedWithTheOtherRoutes(string pattern, string? warning)
+    {
+        await using var app = await StartAsync(
+            Twice("path", pattern), app => app.MapControllerRoute("local", "{culture}/{controller=Home}/{action=Index}/{id?}"));
+
+        app.AssertLogged(warning);
     }
 
     [Fact]

@@ -72,6 +72,9 @@ public static class Site
         [HttpGet("/item/{id}")]
         [HttpGet("/item")]
         public string Item(int id) => $"item {id}";
+
+        [HttpPost("/shops/{shop}/buy/{id}")]
+        public string Buy([FromRoute] string shop, int id) => $"{shop} {id}";
     }
 }
 
