@@ -30,8 +30,16 @@ internal sealed class RewriteCheck(IOptions<ThrottleMiddlewareOptions> options, 
             return;
         }
 
-        if (inForce.Current is not { } rules || !_sample.Includes(rules) || !AsksMatchingRules(context))
+        var rules = inForce.Current;
+        if (!_sample.Includes(rules) || !AsksMatchingRules(context))
         {
+            return;
+        }
+
+        if (rules is null)
+        {
+            log.Inform("Middleware changes the paths of some requests. Clients can send the old path and the new one, so a rule of the "
+                + "server needs both. The new one is enough if UseThrottle comes behind that middleware");
             return;
         }
 

@@ -50,6 +50,7 @@ internal sealed class ServerComparison(IServiceProvider services, SetupLog log) 
             if (remote is not null && RulesInForce.SourceOf(services) is null)
             {
                 var stopping = services.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? CancellationToken.None;
+                NameEarlyBranches();
                 await FollowAsync(remote, Describe(), stopping).ConfigureAwait(false);
             }
         }
@@ -64,6 +65,16 @@ internal sealed class ServerComparison(IServiceProvider services, SetupLog log) 
         finally
         {
             _firstAttempt.TrySetResult();
+        }
+    }
+
+    private void NameEarlyBranches()
+    {
+        var prefixes = services.GetRequiredService<IOptions<ThrottleMiddlewareOptions>>().Value.EarlyBranches;
+        if (prefixes.Length > 0 && services.GetRequiredService<RegisteredParts>().HasMiddleware)
+        {
+            log.Inform($"No rule counts the branches that come before UseThrottle: {string.Join(", ", prefixes)}. "
+                + "If a rule of the server is for one, call UseThrottle before that branch, or inside it");
         }
     }
 

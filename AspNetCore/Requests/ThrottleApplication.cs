@@ -45,6 +45,7 @@ public static class ThrottleApplication
         services.TryAddEnumerable(ServiceDescriptor.Singleton<MatcherPolicy, ThrottleEndpointPolicy>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IStartupFilter, EndpointRules>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IStartupFilter, EarlyDenials>());
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IStartupFilter, EarlyFiles>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IStartupFilter, PathBaseSearch>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IPostConfigureOptions<ProblemDetailsOptions>, StatusPageFields>());
         services.TryAddSingleton<RulesInForce>();

@@ -16,26 +16,33 @@ namespace Throttle.Tests.Server.Remote;
 internal sealed class PageSite : IAsyncDisposable
 {
     private readonly LoggedWarnings _log = new();
+    private readonly LoggedWarnings _lines = new() { Level = LogLevel.Information };
     private readonly WebApplication _app;
     private int _runs;
 
     /// <param name="address">The connection string of the server.</param>
     /// <param name="map">Maps the endpoints; null for the pages <c>/Index</c>, and <c>/SignUp</c> with the rule <c>sign-up</c>.</param>
-    public PageSite(string address, Action<WebApplication>? map = null)
+    /// <param name="before">Adds middleware before the limiter.</param>
+    public PageSite(string address, Action<WebApplication>? map = null, Action<WebApplication>? before = null)
     {
         var builder = WebApplication.CreateEmptyBuilder(new());
         builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
-        builder.Logging.AddProvider(_log).AddFilter("Microsoft.AspNetCore.DataProtection", LogLevel.None);
+        builder.Logging.AddProvider(_log).AddProvider(_lines).AddFilter("Microsoft.AspNetCore.DataProtection", LogLevel.None);
         builder.Services.AddSingleton(this).AddThrottleRemote(address).AddThrottleMiddleware();
         builder.Services.AddRazorPages().PartManager.ApplicationParts.Add(new CompiledPages());
         builder.Services.AddDataProtection().UseEphemeralDataProtectionProvider().DisableAutomaticKeyGeneration();
         _app = builder.Build();
-        _app.UsePathBase("/base").UseThrottle();
+        _app.UsePathBase("/base");
+        before?.Invoke(_app);
+        _app.UseThrottle();
         map ??= app => app.MapRazorPages();
         map(_app);
     }
 
     public IReadOnlyCollection<string> Warnings => _log.Lines;
+
+    /// <summary>The lines of the log from Information on.</summary>
+    public IReadOnlyCollection<string> Lines => _lines.Lines;
 
     public Task StartAsync() => _app.StartAsync();
 
@@ -62,6 +69,7 @@ internal sealed class PageSite : IAsyncDisposable
         await _app.StopAsync();
         await _app.DisposeAsync();
         _log.Dispose();
+        _lines.Dispose();
     }
 
     private NoContentResult Count()

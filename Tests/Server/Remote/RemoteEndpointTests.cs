@@ -3,7 +3,10 @@ using Grpc.Core;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc.Abstractions;
+using Microsoft.AspNetCore.Rewrite;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.FileProviders;
 using Throttle.Server.Access;
 using Throttle.Server.Grpc;
 using Throttle.Tests.Server.Grpc;
@@ -48,6 +51,45 @@ public sealed class RemoteEndpointTests
 
         await site.WaitForWarningAsync("The rule 'home' covers the endpoint '/Index' only in part: it matches '/Index', but not '/'");
         Assert.False(link.HasCarried("hidden"));
+    }
+
+    [Fact]
+    public async Task Rule_ForAValueThatAFormReplaces_IsNamedByTheServer()
+    {
+        const string ByOrder = $$"""
+            {{Rules}}
+              - { id: pay, match: { path: "/pay/{id}" }, key: [id], limit: *two }
+            """;
+        var action = new ActionDescriptor { Parameters = [new() { Name = "order", ParameterType = typeof(int) }] };
+        await using var node = await TestNode.StartAsync(ByOrder, GrpcCaller.Listen);
+        await using var site = new PageSite(AddressOf(node), app => app.MapPost("/pay/{order}", () => "paid").WithMetadata(action));
+
+        await site.StartAsync();
+
+        await site.WaitForWarningAsync("The rule 'pay' depends on a value in '/pay/{order}'");
+    }
+
+    [Theory]
+    [InlineData("/old", "Middleware changes the paths of some requests")]
+    [InlineData("/price.txt", "Static files are served before UseThrottle")]
+    [InlineData("/early", "No rule counts the branches that come before UseThrottle: /early")]
+    public async Task Path_ThatMayAvoidARuleOfTheServer_GetsOneLineAndNoWarning(string path, string line)
+    {
+        using var folder = new TempFolder();
+        folder.Write("price.txt", "7");
+        using var files = new PhysicalFileProvider(folder.Root);
+        await using var node = await TestNode.StartAsync(Rules, GrpcCaller.Listen);
+        await using var site = new PageSite(AddressOf(node), app => app.MapGet("/new", () => "in"), app => app
+            .UseRewriter(new RewriteOptions().AddRewrite("^old$", "new", skipRemainingRules: true))
+            .UseStaticFiles(new StaticFileOptions { FileProvider = files })
+            .Map("/early", branch => branch.Run(_ => Task.CompletedTask)));
+        await site.StartAsync();
+        await site.WaitForComparisonAsync();
+
+        await site.CountRunsAsync("GET", path);
+
+        Assert.Single(site.Lines, logged => logged.Contains(line, StringComparison.Ordinal));
+        Assert.Empty(site.Warnings);
     }
 
     [Fact]
