@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
+using Microsoft.AspNetCore.StaticAssets;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using Throttle.AspNetCore.Endpoints;
@@ -11,7 +12,7 @@ using Throttle.Core.Rules.Matching;
 namespace Throttle.AspNetCore.Requests;
 
 /// <summary>Names the rules for static files that are served before the middleware.</summary>
-/// <remarks>That order is usual. It is a mistake only for a pattern that matches no endpoint, and so is meant for the files.</remarks>
+/// <remarks>That order is usual. It is a mistake only for a pattern that matches nothing but files.</remarks>
 internal sealed class EarlyFiles(
     IServiceProvider services, IOptions<ThrottleMiddlewareOptions> options, RegisteredParts parts, RulesInForce inForce, SetupLog log)
     : IStartupFilter
@@ -61,7 +62,7 @@ internal sealed class EarlyFiles(
         foreach (var (rule, _) in Of(rules).Tests.Where(test => spelled.Exists(test.IsMatch)))
         {
             log.Warn($"The rule '{rule}' names static files that are served before UseThrottle, so it never counts them. "
-                + "Call UseThrottle before UseStaticFiles, or use MapStaticAssets");
+                + "Call UseThrottle before UseStaticFiles, or replace that call by MapStaticAssets");
         }
     }
 
@@ -76,7 +77,8 @@ internal sealed class EarlyFiles(
 
         var endpoints = services.GetService<EndpointDataSource>()?.Endpoints ?? [];
         var bases = options.Value.PathBases.All.Select(pathBase => pathBase.Value).Prepend("");
-        var examples = endpoints.OfType<RouteEndpoint>().SelectMany(EndpointPaths.Of)
+        var examples = endpoints.OfType<RouteEndpoint>().Where(endpoint => endpoint.Metadata.GetMetadata<StaticAssetDescriptor>() is null)
+            .SelectMany(EndpointPaths.Of)
             .SelectMany(_ => bases, (path, pathBase) => Spell(pathBase + path.Example))
             .ToList();
         var tests =

@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.StaticAssets;
 using Microsoft.Extensions.FileProviders;
 using static Throttle.Tests.AspNetCore.Endpoints.SiteApp;
 
@@ -39,6 +40,21 @@ public sealed class EarlyFileTests : IDisposable
 
         Assert.Equal("200 200 429", await app.StatusesAsync(3, "/files/price.txt"));
         app.AssertLogged(null);
+    }
+
+    [Fact]
+    public async Task Rule_ForAStaticAssetThatIsAlsoServedEarlier_IsNamed()
+    {
+        using var files = CreateFiles();
+        var asset = new StaticAssetDescriptor { Route = "files/price.txt", AssetPath = "files/price.txt" };
+        await using var app = await StartAsync(Twice("path", "/files/price.txt"), app =>
+        {
+            app.UseStaticFiles(new StaticFileOptions { FileProvider = files }).UseRouting();
+            app.MapGet(asset.Route, () => "7").WithMetadata(asset);
+        });
+
+        Assert.Equal("200 200 200", await app.StatusesAsync(3, "/files/price.txt"));
+        app.AssertLogged(Named);
     }
 
     public void Dispose() => _root.Delete(recursive: true);
