@@ -12,6 +12,9 @@ namespace Throttle.Core;
 [CollectionBuilder(typeof(AttributesBuilder), nameof(AttributesBuilder.Create))]
 public readonly struct Attributes : IReadOnlyCollection<(string Name, string Value)>, IEquatable<Attributes>
 {
+    // No attribute has this name.
+    private const string PlanAlias = "";
+
     private readonly (string Name, string Value) _first;
 
     // The aliases follow the attributes. A field for them would enlarge every request.
@@ -195,6 +198,16 @@ public readonly struct Attributes : IReadOnlyCollection<(string Name, string Val
 
         return null;
     }
+
+    /// <summary>Returns the value that chooses a limit, in the case from <see cref="WithPlan"/>.</summary>
+    internal string? FindPlan(string name)
+    {
+        var value = Find(name);
+        return FindAlias(PlanAlias) is { } plan && plan.Equals(value, StringComparison.OrdinalIgnoreCase) ? plan : value;
+    }
+
+    /// <summary>Returns these attributes with the name of a plan, which one of their values has in another case.</summary>
+    internal Attributes WithPlan(string plan) => WithSpellings(OtherSpellings.None, [(PlanAlias, plan)]);
 
     /// <summary>Returns these attributes for rules that also count other spellings.</summary>
     /// <param name="spellings">The differences that may not matter.</param>

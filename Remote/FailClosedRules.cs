@@ -92,7 +92,7 @@ internal sealed class FailClosedRules
     {
         var rule = set.Rules[index];
         var seen = request with { Attributes = set.AttributesFor(index, request.Attributes) };
-        var plan = rule.Plans is { } plans ? seen.Attributes.Find(plans.By) ?? (request.Key is null ? "" : null) : null;
+        var plan = rule.Plans is { } plans ? seen.Attributes.FindPlan(plans.By) ?? (request.Key is null ? "" : null) : null;
         return set.RuleFor(index, KnownRules.KeyOf(rule, seen), CallerText.Of(plan, null));
     }
 

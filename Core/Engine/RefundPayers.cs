@@ -75,7 +75,7 @@ internal sealed class RefundPayers(ThrottleRequest request, BucketCall call, Key
     {
         // An edit may have removed the plans, or chosen them by another attribute.
         var then = call.Set.PastById[_rule.Rule.BucketsId].FirstOrDefault(past => past.EndedAt > instant)?.Rule ?? _rule.Rule;
-        var named = then.Plans is null ? "" : call.Set.AttributesFor(call.Index, request.Attributes).Find(then.Plans.By);
+        var named = then.Plans is null ? "" : call.Set.AttributesFor(call.Index, request.Attributes).FindPlan(then.Plans.By);
         if (named is not null || request.Key is null)
         {
             return [LimitAt(instant, named ?? "")];

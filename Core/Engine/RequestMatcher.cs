@@ -150,7 +150,7 @@ internal sealed class RequestMatcher(KeyOverrides overrides, MonotonicClock cloc
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static BucketCall ForCaller(in BucketCall call, in ThrottleRequest request) =>
         call.By(CallerText.Of(
-            call.Rule.LimitBy is not { } attribute ? null : request.Attributes.Find(attribute) ?? (request.Key is null ? "" : null),
+            call.Rule.LimitBy is not { } attribute ? null : request.Attributes.FindPlan(attribute) ?? (request.Key is null ? "" : null),
             call.Set.CycleOf(call.Index, request.Attributes)));
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]

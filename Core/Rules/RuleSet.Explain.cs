@@ -95,7 +95,7 @@ public sealed partial class RuleSet
     private static string DescribePlan(Rule rule, in Attributes attributes) =>
         rule.Limit is FairShareSpec { By: var by } ? $"; the share of {by} '{ShownText.Of(attributes.Find(by))}'"
         : rule.Plans is not { } plans ? ""
-        : attributes.Find(plans.By) is { } value && plans.All.Any(plan => string.Equals(plan.Value, value, StringComparison.Ordinal)) ? $"; the limit of {plans.By} '{ShownText.Of(value)}'"
+        : attributes.FindPlan(plans.By) is { } value && plans.All.Any(plan => string.Equals(plan.Value, value, StringComparison.Ordinal)) ? $"; the limit of {plans.By} '{ShownText.Of(value)}'"
         : $"; the default limit for {plans.By}";
 
     private static string Describe(Condition condition) => condition.Kind switch

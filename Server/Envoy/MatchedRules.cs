@@ -92,7 +92,7 @@ internal sealed class MatchedRules
     {
         var attributes = set.AttributesFor(index, written);
         var key = set.Rules[index].KeyOf(attributes);
-        var rule = set.RuleFor(index, key, CallerText.Of(set.Rules[index].LimitBy is { } by ? attributes.Find(by) ?? "" : null, null));
+        var rule = set.RuleFor(index, key, CallerText.Of(set.Rules[index].LimitBy is { } by ? attributes.FindPlan(by) ?? "" : null, null));
         try
         {
             _ = set.CycleOf(index, attributes);

@@ -85,12 +85,9 @@ internal sealed class RuleView
             Replace(all, condition.Attribute, MatchingAliasOf(condition, request), request);
         }
 
-        if (HasPlansByParameter)
-        {
-            RespellPlan(all, request);
-        }
-
-        return request.WithValues([.. all]);
+        var seen = request.WithValues([.. all]);
+        var plan = HasPlansByParameter ? FindPlanInOtherCase(seen, request) : null;
+        return plan is null ? seen : seen.WithPlan(plan.Value);
     }
 
     private static RuleView? Create(Rule rule, IEnumerable<Condition> conditions)
@@ -178,30 +175,23 @@ internal sealed class RuleView
         return false;
     }
 
-    private void RespellPlan(List<(string Name, string Value)> all, in Attributes request)
+    /// <summary>The key keeps its spelling, so that a new plan does not move a caller away from its bucket and its override.</summary>
+    private Plan? FindPlanInOtherCase(in Attributes seen, in Attributes request)
     {
         var name = _plans!.By;
         var anyCase = request.Spellings.HasFlag(OtherSpellings.PathCase) || request.Ignores.HasFlag(IgnoredSpelling.PathCase);
-        var place = anyCase && request.Find(name) is null ? all.FindIndex(item => item.Name == name) : -1;
-        if (place < 0 || PlanNamedBy(name, all[place].Value) is not null)
+        if (!anyCase || request.Find(name) is not null || seen.Find(name) is not { } value || PlanNamedBy(name, value) is not null)
         {
-            return;
+            return null;
         }
 
-        var value = all[place].Value;
         if (_plans.All.FirstOrDefault(plan => plan.Value.Equals(value, StringComparison.OrdinalIgnoreCase)) is not { } named)
         {
-            return;
+            return null;
         }
 
-        if (IsOneValueInAnyCase(name, value, request))
-        {
-            all[place] = (name, named.Value);
-        }
-        else if (!KeepsCaseOfPlans)
-        {
-            Replace(all, name, named.Value, request);
-        }
+        var isSameCaller = !KeepsCaseOfPlans && named.Limit is not UnlimitedSpec;
+        return isSameCaller || IsOneValueInAnyCase(name, value, request) ? named : null;
     }
 
     /// <summary>Whether the handler cannot see the case of a parameter. The middleware has one spelling of a GUID.</summary>

@@ -156,6 +156,17 @@ public sealed class SameHandlerTests
     }
 
     [Fact]
+    public async Task Header_WithAPlanInItsLastLine_HasThePlanOfItsFirst()
+    {
+        var rule = Twice("path", "/**") with { Plans = new("x-plan", [new("closed", new BlockSpec())]) };
+        await using var app = await StartAsync(rule, configure: options => options.Headers.Add("X-Plan"));
+
+        var answer = await RawHttp.SendAsync(app.Address.Port, "GET /", ["Host: a", "X-Plan: closed", "X-Plan: other"]);
+
+        Assert.Equal(429, answer.Status);
+    }
+
+    [Fact]
     public async Task Header_WithABlockedLastLine_IsRefused()
     {
         var block = Twice("x-api-key", "stolen") with { Limit = new BlockSpec() };
