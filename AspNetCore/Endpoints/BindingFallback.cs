@@ -13,7 +13,7 @@ namespace Throttle.AspNetCore.Endpoints;
 /// <summary>The value that an action or a page gets if MVC cannot read a text. The handler runs all the same.</summary>
 internal sealed class BindingFallback
 {
-    // Stands for a value without a spelling, such as null.
+    // Stands for null.
     private const string NoValue = "-";
     private const NumberStyles Fractions = NumberStyles.Float | NumberStyles.AllowThousands;
 
@@ -26,8 +26,7 @@ internal sealed class BindingFallback
     {
         _bound = bound;
         _type = type;
-        var declared = bound[0].Member is ParameterInfo { HasDefaultValue: true } parameter ? parameter.DefaultValue : null;
-        _text = declared is null ? NoValue : Convert.ToString(declared, Invariant)!;
+        _text = bound[0].FindDefault() ?? NoValue;
     }
 
     private static CultureInfo Invariant => CultureInfo.InvariantCulture;
@@ -48,7 +47,7 @@ internal sealed class BindingFallback
             return null;
         }
 
-        var bound = HandlerParameters.AllOf(endpoint, name).Where(IsFromRoute).ToList();
+        var bound = HandlerParameters.AllOf(endpoint, name).Where(value => value.MayReadRoute).ToList();
         var types = bound.Select(value => Nullable.GetUnderlyingType(value.Type) ?? value.Type).Distinct();
         return types.ToList() is [{ IsValueType: true } type] ? new(bound, type) : null;
     }
@@ -64,8 +63,6 @@ internal sealed class BindingFallback
         _hasStandardBinders ??= new(_bound.TrueForAll(value => HasStandardBinder(value, request.HttpContext.RequestServices)));
         return _hasStandardBinders.Value ? _text : null;
     }
-
-    private static bool IsFromRoute(BoundValue value) => value.Source is null || value.Source == BindingSource.Path;
 
     private static bool HasStandardBinder(BoundValue value, IServiceProvider services)
     {

@@ -1,4 +1,7 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using Microsoft.AspNetCore.Mvc.ModelBinding;
 
 namespace Throttle.AspNetCore.Endpoints;
@@ -10,4 +13,20 @@ namespace Throttle.AspNetCore.Endpoints;
 /// <param name="Member">Its declaration; null if that is unknown.</param>
 /// <param name="Owner">The model whose property it is; null for none.</param>
 internal sealed record BoundValue(
-    string Name, Type Type, BindingSource? Source, ICustomAttributeProvider? Member, BoundValue? Owner = null);
+    string Name, Type Type, BindingSource? Source, ICustomAttributeProvider? Member, BoundValue? Owner = null)
+{
+    public bool MayReadRoute => Source is null || Source == BindingSource.Path;
+
+    /// <summary>The default that a parameter declares, as a text; null if it has none.</summary>
+    public string? DeclaredDefault => Member is ParameterInfo { HasDefaultValue: true, DefaultValue: { } value } ? TextOf(value) : null;
+
+    /// <summary>Returns the value that MVC leaves if a request has none, or null. A property's initializer is not known here.</summary>
+    [UnconditionalSuppressMessage("Trimming", "IL2072", Justification = "The default of a value type needs no constructor.")]
+    public string? FindDefault()
+    {
+        var isNullable = !Type.IsValueType || Nullable.GetUnderlyingType(Type) is not null;
+        return DeclaredDefault ?? (isNullable ? null : TextOf(RuntimeHelpers.GetUninitializedObject(Type)));
+    }
+
+    private static string? TextOf(object value) => Convert.ToString(value, CultureInfo.InvariantCulture);
+}

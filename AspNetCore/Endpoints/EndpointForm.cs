@@ -22,7 +22,7 @@ internal sealed partial class EndpointForm
     private readonly string?[] _defaults;
     private readonly bool _hasDefaults;
     private readonly RouteLiterals _literals;
-    private readonly QueriedValue? _queried;
+    private readonly MissingValue? _missing;
     private readonly string? _assetName;
 
     private EndpointForm(RouteEndpoint endpoint)
@@ -42,7 +42,7 @@ internal sealed partial class EndpointForm
         if (_pattern.PathSegments is [.., { Parts: [RoutePatternParameterPart { IsOptional: true } last] }])
         {
             Handlers = PageHandlers.Of(endpoint, last);
-            _queried = QueriedValue.Of(endpoint, last, choosesHandler: Handlers is not null);
+            _missing = MissingValue.Of(endpoint, last, choosesHandler: Handlers is not null);
             UnusedParameter = IsUnused(endpoint, last) ? last.Name : null;
         }
 
@@ -69,7 +69,7 @@ internal sealed partial class EndpointForm
     public OtherCase? OtherCase { get; }
 
     /// <summary>Whether <see cref="PlainPathOf"/> can differ from the path of a request.</summary>
-    public bool HasOtherPaths => _typed.Length > 0 || _hasDefaults || _queried is not null || UnusedParameter is not null;
+    public bool HasOtherPaths => _typed.Length > 0 || _hasDefaults || _missing is not null || UnusedParameter is not null;
 
     /// <summary>Whether HEAD runs another handler than GET.</summary>
     public bool HasOwnHead { get; }
@@ -105,8 +105,8 @@ internal sealed partial class EndpointForm
         return _assetName is null ? path : StaticAssetNames.Rename(path, foldsLiterals ? _assetName.ToLowerInvariant() : _assetName);
     }
 
-    /// <summary>Returns a plain path with the value from the request's query; null if the handler takes none from there.</summary>
-    public PathString? FindQueriedPath(PathString plain, HttpRequest request) => _queried?.AddTo(plain, request);
+    /// <summary>Returns a plain path with the value that it lacks, from the query or a default; null if the handler gets none.</summary>
+    public PathString? FindCompletedPath(PathString plain, HttpRequest request) => _missing?.AddTo(plain, request);
 
     /// <summary>Returns the path with a version such as <c>1.0</c>, which a rule may also name; null if the route has no version.</summary>
     public PathString? FindLongPath(HttpRequest request)

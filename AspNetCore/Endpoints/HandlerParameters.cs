@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Metadata;
+using Microsoft.AspNetCore.Mvc;
 using Microsoft.AspNetCore.Mvc.Abstractions;
 using Microsoft.AspNetCore.Mvc.Infrastructure;
 using Microsoft.AspNetCore.Mvc.ModelBinding;
@@ -16,7 +17,24 @@ internal static class HandlerParameters
     public static Type? TypeOf(Endpoint endpoint, string name) => AllOf(endpoint, name).FirstOrDefault()?.Type;
 
     /// <summary>Whether the handler takes a route value from a form, and from the query if the path lacks it.</summary>
-    public static bool MayQuery(Endpoint endpoint, string name) => AllOf(endpoint, name).Any(bound => bound.Source is null);
+    /// <remarks>Beside a value from the route, the property of a model is a copy, which the handler compares with it.</remarks>
+    public static bool MayQuery(Endpoint endpoint, string name)
+    {
+        var all = AllOf(endpoint, name).ToList();
+        var hasRouteValue = all.Exists(bound => bound.Source == BindingSource.Path);
+        return all.Exists(bound => bound.Source is null && (bound.Owner is null || !hasRouteValue));
+    }
+
+    /// <summary>Returns the value that the handler gets if a request has none; null unless it is declared, or a name.</summary>
+    public static string? DefaultOf(Endpoint endpoint, string name)
+    {
+        var defaults =
+            from bound in AllOf(endpoint, name)
+            where bound.MayReadRoute
+            let hasName = bound.Member is ParameterInfo && (bound.Type.IsEnum || bound.Type == typeof(bool))
+            select hasName ? bound.FindDefault() : bound.DeclaredDefault;
+        return defaults.Distinct(StringComparer.Ordinal).ToList() is [{ Length: > 0 } text] ? text : null;
+    }
 
     /// <summary>Whether the handler may take a value from the path. It does not if it binds that name only from the query.</summary>
     public static bool ReadsRoute(Endpoint endpoint, string name) =>
@@ -50,10 +68,23 @@ internal static class HandlerParameters
     [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "MVC binds these properties, and cannot be trimmed.")]
     private static IEnumerable<BoundValue> PropertiesOf(BoundValue model) =>
         from property in model.Type.GetProperties(BindingFlags.Public | BindingFlags.Instance)
-        let attributes = property.GetCustomAttributes(inherit: true)
+        let member = ConstructorParameterOf(model.Type, property.Name) ?? (ICustomAttributeProvider)property
+        let attributes = member.GetCustomAttributes(inherit: true)
+        where IsIncluded(model, property.Name) && !attributes.OfType<BindNeverAttribute>().Any()
         let fromRoute = attributes.OfType<IFromRouteMetadata>().FirstOrDefault()
         let source = attributes.OfType<IBindingSourceMetadata>().FirstOrDefault()?.BindingSource ?? model.Source
-        select new BoundValue(fromRoute?.Name ?? property.Name, property.PropertyType, source, property, model);
+        select new BoundValue(fromRoute?.Name ?? property.Name, property.PropertyType, source, member, model);
+
+    /// <summary>MVC binds a record by the parameters of its constructor.</summary>
+    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "MVC calls this constructor, and cannot be trimmed.")]
+    private static ParameterInfo? ConstructorParameterOf(Type model, string name) =>
+        model.GetConstructors() is [var only] ? Array.Find(only.GetParameters(), parameter => parameter.Name == name) : null;
+
+    private static bool IsIncluded(BoundValue model, string property)
+    {
+        var filter = model.Member?.GetCustomAttributes(inherit: true).OfType<BindAttribute>().FirstOrDefault();
+        return filter is not { Include.Length: > 0 } || filter.Include.Contains(property, StringComparer.Ordinal);
+    }
 
     private static ICustomAttributeProvider? MemberOf(ParameterDescriptor bound) => bound switch
     {

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Numerics;
 using Microsoft.AspNetCore.Routing.Patterns;
 
 namespace Throttle.AspNetCore.Endpoints;
@@ -30,7 +31,7 @@ internal static class RouteValueForms
 
     private static IEnumerable<Type> TypesOf(RoutePatternParameterPart parameter, Type? bound)
     {
-        var types = parameter.ParameterPolicies.Select(policy => TypeOf(policy.Content)).Append(bound).OfType<Type>();
+        var types = parameter.ParameterPolicies.Select(policy => TypeOf(policy.Content)).Prepend(bound).OfType<Type>();
         return types.Select(type => Nullable.GetUnderlyingType(type) ?? type);
     }
 
@@ -48,10 +49,15 @@ internal static class RouteValueForms
     {
         _ when type.IsEnum => text => Enum.TryParse(type, text, ignoreCase: true, out var value) ? $"{value}" : text,
         _ when type == typeof(Guid) => text => Guid.TryParse(text, out var value) ? $"{value}" : text,
-        _ when type == typeof(DateOnly) || type == typeof(DateTime) || type == typeof(DateTimeOffset) => OfInstant,
+        _ when type == typeof(DateOnly) => text => DateOnly.TryParse(text, Invariant, out var value) ? $"{value:O}" : text,
+        _ when type == typeof(TimeOnly) => text => TimeOnly.TryParse(text, Invariant, out var value) ? $"{value.ToTimeSpan()}" : text,
+        _ when type == typeof(TimeSpan) => text => TimeSpan.TryParse(text, Invariant, out var value) ? $"{value}" : text,
+        _ when type == typeof(DateTime) || type == typeof(DateTimeOffset) => OfInstant,
         TypeCode.Boolean => text => bool.TryParse(text, out var value) ? $"{value}".ToLowerInvariant() : text,
         >= TypeCode.SByte and <= TypeCode.UInt64 => OfInteger,
-        >= TypeCode.Single and <= TypeCode.Decimal => OfFraction,
+        TypeCode.Single => OfRounded<float>,
+        TypeCode.Double => OfRounded<double>,
+        TypeCode.Decimal => OfFraction,
         _ => null,
     };
 
@@ -73,6 +79,10 @@ internal static class RouteValueForms
     private static string OfFraction(string text) => decimal.TryParse(text, NumberStyles.Any, Invariant, out var value)
         ? value.ToString("0.############################", Invariant)
         : text;
+
+    private static string OfRounded<T>(string text)
+        where T : struct, IFloatingPointIeee754<T> =>
+        T.TryParse(text, NumberStyles.Any, Invariant, out var value) ? value.ToString("R", Invariant) : text;
 
     private static string OfInstant(string text)
     {

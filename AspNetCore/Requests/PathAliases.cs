@@ -39,10 +39,10 @@ internal readonly struct PathAliases(HttpRequest request, ThrottleMiddlewareOpti
         var spellings = mayHaveParameters ? OtherSpellings.Parameters : OtherSpellings.None;
         var plain = form?.PlainPathOf(request, options.IgnoresPathCase) ?? request.Path;
         var longPath = form?.FindLongPath(request);
-        var queried = form?.FindQueriedPath(plain, request);
+        var completed = form?.FindCompletedPath(plain, request);
         var sent = SentPath.FindRewritten(request);
-        var otherCase = form?.OtherCase is { } speller && MayChoosePlan ? speller.Spell(queried ?? plain) : default(PathString?);
-        var hasOthers = plain.Value != request.Path.Value || (longPath ?? queried ?? sent ?? otherCase) is not null;
+        var otherCase = form?.OtherCase is { } speller && MayChoosePlan ? speller.Spell(completed ?? plain) : default(PathString?);
+        var hasOthers = plain.Value != request.Path.Value || (longPath ?? completed ?? sent ?? otherCase) is not null;
         if (plain.Value == path && !hasOthers && !mayHaveParameters && !HasBases)
         {
             return spellings;
@@ -50,7 +50,7 @@ internal readonly struct PathAliases(HttpRequest request, ThrottleMiddlewareOpti
 
         aliases ??= [];
         spellings |= AddWithBases(aliases, plain);
-        foreach (var other in (ReadOnlySpan<PathString?>)[longPath, request.Path, queried, sent, otherCase])
+        foreach (var other in (ReadOnlySpan<PathString?>)[longPath, request.Path, completed, sent, otherCase])
         {
             if (other is { } known && known.Value != plain.Value)
             {

@@ -99,9 +99,9 @@ internal sealed class RuleCoverage(ApplicationOutline outline)
             from pattern in ofPath.Source.Patterns.Take(MostPatternsWithValues)
             from handler in Values.HandlersNamedBy(pattern, path => Serves(path, ofMethod))
             select Array.ConvertAll(handler, Spell);
-        return comparison.FindPartial(Handlers, MustCover)
-            ?? comparison.FindPartial(named, MustCoverValue)
-            ?? Forms.Find(rule, ofPath, path => Serves(path, ofMethod));
+        return Forms.Find(rule, ofPath, path => Serves(path, ofMethod))
+            ?? comparison.FindPartial(Handlers, MustCover)
+            ?? comparison.FindPartial(named, MustCoverValue);
     }
 
     private SpelledPath Spell(HandlerPath path)

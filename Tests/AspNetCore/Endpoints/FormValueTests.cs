@@ -36,6 +36,9 @@ public sealed class FormValueTests
     [InlineData("\\/shops/*/buy/{item}", "item", null)]
     [InlineData("/Orders/Show/{id}", "id", null)]
     [InlineData("/pages/{id}", "id", null)]
+    [InlineData("/Orders/Details/{id}", "id", Named)]
+    [InlineData("/Catalog/Edit/{id}", "id", null)]
+    [InlineData("/Catalog/Rename/{id}", "id", null)]
     public async Task Rule_ThatDependsOnSuchAValue_IsNamedAtTheStart(string patterns, string key, string? warning)
     {
         await using var app = await StartAsync(Twice("path", "", key) with { Match = [new("path", [.. patterns.Split(' ')])] });

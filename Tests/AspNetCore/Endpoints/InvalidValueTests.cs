@@ -13,7 +13,8 @@ public sealed class InvalidValueTests
     [InlineData("/Catalog/List/1.5", "/Catalog/List/%20", "/Catalog/List/01", "/Catalog/List/0x2")]
     [InlineData("/Orders/Details/x", "/Orders/Details/y", "/Orders/Details/7x", "/Orders/Details/7")]
     [InlineData("/Catalog/Day/Friday", "/Catalog/Day/never", "/Catalog/Day/99", "/Catalog/Day/monday")]
-    [InlineData("/Catalog/Price/x", "/Catalog/Price/(5)", "/Catalog/Price/1e40", "/Catalog/Price/1,000")]
+    [InlineData("/Catalog/Color/Black", "/Catalog/Color/x", "/Catalog/Color/0", "/Catalog/Color/Red")]
+    [InlineData("/Catalog/Price/0", "/Catalog/Price/(5)", "/Catalog/Price/1e40", "/Catalog/Price/1,000")]
     [InlineData("/Catalog/Model/x", "/Catalog/Model/y", "/Catalog/Model/z", "/Catalog/Model/0f8fad5b-d9cb-469f-a165-70867728950e")]
     public async Task Texts_ThatGiveTheActionOneValue_AreOneKey(string first, string second, string third, string other)
     {

@@ -1,6 +1,5 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Mvc;
-using Throttle.Core;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
 using static Throttle.Tests.AspNetCore.Endpoints.SiteApp;
@@ -25,6 +24,12 @@ public sealed class RouteValueTests
         "/g/1f8fad5b-d9cb-469f-a165-70867728950e")]
     [InlineData("/typed/{number}/x", "/typed/7/x", "/typed/007/x", "/typed/%207/x", "/typed/70/x")]
     [InlineData("/unused/{number}", "/Orders/Details/7", "/Orders/Details/0x7", "/orders/details/07/", "/Orders/Details/8")]
+    [InlineData("/-", "/Catalog/Date/2026-03-04", "/Catalog/Date/2026-03-04T00:00:01", "/Catalog/Date/2026-3-4", "/Catalog/Date/2026-3-5")]
+    [InlineData("/-", "/Catalog/Time/13:00", "/Catalog/Time/13:00:00", "/Catalog/Time/1:00%20PM", "/Catalog/Time/13:00:01")]
+    [InlineData("/-", "/Catalog/Span/1:0", "/Catalog/Span/01:00", "/Catalog/Span/0.1:0:0", "/Catalog/Span/1")]
+    [InlineData("/-", "/Catalog/Ratio/1.5", "/Catalog/Ratio/1.500000000000000000001", "/Catalog/Ratio/15e-1", "/Catalog/Ratio/1.51")]
+    [InlineData("/-", "/Catalog/Ratio/1e40", "/Catalog/Ratio/10e39", "/Catalog/Ratio/1.0e40", "/Catalog/Ratio/1e41")]
+    [InlineData("/-", "/Catalog/Create", "/Catalog/Create/1", "/Catalog/Create/2", "/Home/Privacy")]
     [InlineData("/unused/{number}", "/Orders/Find?id=7", "/Orders/Find/1?id=7", "/Orders/Find/2?id=7", "/Home/Privacy")]
     [InlineData("/unused/{number}", "/Account/Login", "/Account/Login/1", "/Account/Login/2", "/Home/Privacy")]
     public async Task TypedValue_InAnySpelling_IsOneKey(string route, string plain, string second, string third, string other)
@@ -188,6 +193,36 @@ public sealed class RouteValueTests
             });
 
             Assert.Equal(statuses, await app.AskAsync(first, second, third));
+        }
+    }
+
+    [Theory]
+    [InlineData("Privacy", "privacy", "/Home/Privacy")]
+    [InlineData("0F8FAD5B-D9CB-469F-A165-70867728950E", "0f8fad5b-d9cb-469f-a165-70867728950e", "/g/0F8FAD5BD9CB469FA16570867728950E")]
+    public async Task Plan_InAnotherCase_KeepsTheKeyAndItsUse(string plan, string key, string path)
+    {
+        var rule = Twice("path", "/*/{part}", "part");
+        await using var app = await StartAsync(rule, app => app.MapGet("/g/{id:guid}", () => "in"));
+        Assert.Equal("200 200", await app.StatusesAsync(2, path));
+
+        await app.Rules.ReplaceAsync([rule with { Plans = new("part", [new(plan, LimitBy.SlidingLog("three", 3, "1h").Limit)]) }]);
+
+        Assert.Equal("200 429", await app.StatusesAsync(2, path));
+        Assert.Equal(0, (await app.Throttle.InspectAsync("twice", key))!.Value.Limiter.Remaining);
+    }
+
+    [Theory]
+    [InlineData("/Catalog/List", "1")]
+    [InlineData("/Catalog/Day", "Friday")]
+    [InlineData("/Catalog/Color", "Black")]
+    [InlineData("/list", "3")]
+    public async Task Value_ThatThePathLacks_CountsAsTheHandlersDefault(string path, string value)
+    {
+        foreach (var rule in new[] { Twice("path", $"{path}/{value}"), Twice("path", $"{path}/{{id}}", "id") })
+        {
+            await using var app = await StartAsync(rule, app => app.MapGet("/list/{id?}", (int id = 3) => $"{id}"));
+
+            Assert.Equal($"{Shared} 200", await app.AskAsync(path, $"{path}/{value}", $"{path}/", $"{path}/{value}", $"{path}/2"));
         }
     }
 

@@ -178,7 +178,7 @@ public sealed class SetupWarningTests
     [InlineData("path", "/goods/export", null)]
     [InlineData("path", "/pages/7", null)]
     [InlineData("path", "/pages/{id}", null)]
-    [InlineData("path", "/item/7", "but not '/item'")]
+    [InlineData("path", "/item/7", "takes it from a form first")]
     [InlineData("path", "/rest/v1/dual", "it matches '/rest/v{version}/dual', but not '/rest/dual'")]
     [InlineData("path", "/rest/v1/**", "but not '/rest/dual'")]
     [InlineData("path", "/rest/**", null)]

@@ -38,6 +38,22 @@ public static class Site
 
         public string Model(Selection selection) => $"{selection?.Id}";
 
+        public string Color([FromRoute] ConsoleColor id) => $"{id}";
+
+        public string Date([FromRoute] DateOnly id) => $"{id:O}";
+
+        public string Time([FromRoute] TimeOnly id) => $"{id:O}";
+
+        public string Span([FromRoute] TimeSpan id) => $"{id}";
+
+        public string Ratio([FromRoute] double id) => $"{id}";
+
+        public string Edit([FromRoute] Guid id, Selection selection) => $"{id} {selection?.Id}";
+
+        public string Create([Bind("Name")] Selection selection) => $"{selection?.Id}";
+
+        public string Rename(RoutedSelection selection) => $"{selection?.Id}";
+
         public string Coded([ModelBinder<InvalidValueTests.LengthBinder>] int id) => $"{id}";
     }
 
@@ -76,10 +92,4 @@ public static class Site
         [HttpPost("/shops/{shop}/buy/{id}")]
         public string Buy([FromRoute] string shop, int id) => $"{shop} {id}";
     }
-}
-
-/// <summary>A model whose property has the name of a route's parameter.</summary>
-public sealed class Selection
-{
-    public Guid Id { get; set; }
 }

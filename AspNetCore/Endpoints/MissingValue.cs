@@ -4,11 +4,13 @@ using Microsoft.AspNetCore.Routing.Patterns;
 
 namespace Throttle.AspNetCore.Endpoints;
 
-/// <summary>The optional value at the end of a route, if an action or a page also takes it from the query.</summary>
+/// <summary>The optional value at the end of a route, if the handler gets one without it: from the query, or as its default.</summary>
 /// <param name="name">The name of its parameter.</param>
 /// <param name="place">The number of segments before it.</param>
 /// <param name="typed">Gives it one spelling; null if each text is another value.</param>
-internal sealed class QueriedValue(string name, int place, TypedValue? typed)
+/// <param name="readsQuery">Whether the handler looks for it in the form and in the query.</param>
+/// <param name="defaultText">The handler's default; null for none.</param>
+internal sealed class MissingValue(string name, int place, TypedValue? typed, bool readsQuery, string? defaultText)
 {
     // With its escapes, a longer value could exceed the length of an alias.
     private const int MostLength = 1_000;
@@ -17,16 +19,22 @@ internal sealed class QueriedValue(string name, int place, TypedValue? typed)
     /// <param name="endpoint">The endpoint.</param>
     /// <param name="last">The optional parameter at the end of its route.</param>
     /// <param name="choosesHandler">Whether the value is the name of a page's handler.</param>
-    public static QueriedValue? Of(RouteEndpoint endpoint, RoutePatternParameterPart last, bool choosesHandler) =>
-        choosesHandler || HandlerParameters.MayQuery(endpoint, last.Name)
-            ? new(last.Name, endpoint.RoutePattern.PathSegments.Count - 1, TypedValue.Of(endpoint, last))
-            : null;
+    public static MissingValue? Of(RouteEndpoint endpoint, RoutePatternParameterPart last, bool choosesHandler)
+    {
+        var readsQuery = choosesHandler || HandlerParameters.MayQuery(endpoint, last.Name);
+        var defaultText = HandlerParameters.DefaultOf(endpoint, last.Name);
+        if (!readsQuery && defaultText is null)
+        {
+            return null;
+        }
 
-    /// <summary>Returns the path that has the value of the query; null if the path has its own.</summary>
+        return new(last.Name, endpoint.RoutePattern.PathSegments.Count - 1, TypedValue.Of(endpoint, last), readsQuery, defaultText);
+    }
+
+    /// <summary>Returns the path with the value that the handler gets; null if the path has its own.</summary>
     public PathString? AddTo(PathString path, HttpRequest request)
     {
-        var lacksValue = request.QueryString.HasValue && request.RouteValues[name] is null;
-        if (!lacksValue || request.Query[name] is not [{ Length: > 0 } written, ..])
+        if (request.RouteValues[name] is not null || FindText(request) is not { } written)
         {
             return null;
         }
@@ -38,6 +46,17 @@ internal sealed class QueriedValue(string name, int place, TypedValue? typed)
         }
 
         return new PathString($"{start}/{SegmentOf(written, request)}");
+    }
+
+    private string? FindText(HttpRequest request)
+    {
+        if (readsQuery && request.QueryString.HasValue && request.Query[name] is [{ Length: > 0 } queried, ..])
+        {
+            return queried;
+        }
+
+        // The form may have any value, and is not read before the limit.
+        return readsQuery && request.HasFormContentType ? null : defaultText;
     }
 
     private string SegmentOf(string written, HttpRequest request)
