@@ -84,7 +84,7 @@ internal sealed partial class EndpointRules(
         {
             foreach (var endpoint in endpoints)
             {
-                LogMissing(log, Fault(endpoint, unknown));
+                WarnOfMissing(endpoint, unknown);
             }
         }
         catch (Exception e) when (e is ArgumentException or OperationCanceledException or ObjectDisposedException)
@@ -158,17 +158,23 @@ internal sealed partial class EndpointRules(
                     var unknown = new UnknownRuleException(endpoints.Key, rules);
                     foreach (var endpoint in endpoints)
                     {
-                        LogMissing(log, Fault(endpoint, unknown));
+                        WarnOfMissing(endpoint, unknown);
                     }
                 }
             }
         }
     }
 
+    private void WarnOfMissing(string endpoint, UnknownRuleException unknown)
+    {
+        var effect = endpoint == OfStatuses ? "These statuses have no effect" : "Its requests fail";
+        LogMissing(log, Fault(endpoint, unknown), effect);
+    }
+
     private static string Fault(string endpoint, UnknownRuleException unknown) =>
         (endpoint == OfStatuses ? endpoint : $"Endpoint '{endpoint}'")
         + $": {unknown.Message}{Nearest.Hint(unknown.RuleId, unknown.Rules.Rules.Select(rule => rule.Id))}";
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "{Fault} Its requests fail until the rule is there.")]
-    private static partial void LogMissing(ILogger logger, string fault);
+    [LoggerMessage(Level = LogLevel.Warning, Message = "{Fault} {Effect} until the rule is there.")]
+    private static partial void LogMissing(ILogger logger, string fault, string effect);
 }
