@@ -19,14 +19,14 @@ internal sealed class BindingFallback
 
     private readonly List<BoundValue> _bound;
     private readonly Type _type;
-    private readonly string _text;
+    private readonly HandlerDefault? _default;
     private volatile StrongBox<bool>? _hasStandardBinders;
 
-    private BindingFallback(List<BoundValue> bound, Type type)
+    private BindingFallback(List<BoundValue> bound, Type type, HandlerDefault? ofHandler)
     {
         _bound = bound;
         _type = type;
-        _text = bound[0].FindDefault() ?? NoValue;
+        _default = ofHandler;
     }
 
     private static CultureInfo Invariant => CultureInfo.InvariantCulture;
@@ -42,14 +42,19 @@ internal sealed class BindingFallback
     public static BindingFallback? Of(Endpoint endpoint, string name)
     {
         // A Native AOT program has no MVC, and need not contain this class.
-        if (!RuntimeFeature.IsDynamicCodeSupported || endpoint.Metadata.GetMetadata<ActionDescriptor>() is null)
+        if (!RuntimeFeature.IsDynamicCodeSupported || !RunsWithInvalidValues(endpoint))
         {
             return null;
         }
 
         var bound = HandlerParameters.AllOf(endpoint, name).Where(value => value.MayReadRoute).ToList();
         var types = bound.Select(value => Nullable.GetUnderlyingType(value.Type) ?? value.Type).Distinct();
-        return types.ToList() is [{ IsValueType: true } type] ? new(bound, type) : null;
+        var ofHandler = HandlerDefault.Of(endpoint, name);
+
+        // MVC reads a text of blanks as no value.
+        return types.ToList() is [var type] && (type.IsValueType || (type == typeof(string) && ofHandler is not null))
+            ? new(bound, type, ofHandler)
+            : null;
     }
 
     /// <summary>Returns the spelling of that value; null if the text is readable, or if the application's own binder reads it.</summary>
@@ -61,8 +66,13 @@ internal sealed class BindingFallback
         }
 
         _hasStandardBinders ??= new(_bound.TrueForAll(value => HasStandardBinder(value, request.HttpContext.RequestServices)));
-        return _hasStandardBinders.Value ? _text : null;
+        return _hasStandardBinders.Value ? _default?.FindFor(request) ?? NoValue : null;
     }
+
+    /// <summary>An <c>[ApiController]</c> has a filter that answers 400 instead, whose type is not public.</summary>
+    private static bool RunsWithInvalidValues(Endpoint endpoint) =>
+        endpoint.Metadata.GetMetadata<ActionDescriptor>() is { } action
+        && action.FilterDescriptors?.Any(filter => filter.Filter.GetType().Name == "ModelStateInvalidFilterFactory") != true;
 
     private static bool HasStandardBinder(BoundValue value, IServiceProvider services)
     {

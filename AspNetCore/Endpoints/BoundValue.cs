@@ -17,15 +17,18 @@ internal sealed record BoundValue(
 {
     public bool MayReadRoute => Source is null || Source == BindingSource.Path;
 
-    /// <summary>The default that a parameter declares, as a text; null if it has none.</summary>
-    public string? DeclaredDefault => Member is ParameterInfo { HasDefaultValue: true, DefaultValue: { } value } ? TextOf(value) : null;
-
     /// <summary>Returns the value that MVC leaves if a request has none, or null. A property's initializer is not known here.</summary>
     [UnconditionalSuppressMessage("Trimming", "IL2072", Justification = "The default of a value type needs no constructor.")]
     public string? FindDefault()
     {
-        var isNullable = !Type.IsValueType || Nullable.GetUnderlyingType(Type) is not null;
-        return DeclaredDefault ?? (isNullable ? null : TextOf(RuntimeHelpers.GetUninitializedObject(Type)));
+        if (Member is ParameterInfo { HasDefaultValue: true, DefaultValue: { } declared })
+        {
+            return TextOf(declared);
+        }
+
+        // The text of any other type is the application's code, and need not be a value of a path.
+        var hasZero = RouteValueForms.HasForm(Type);
+        return hasZero ? TextOf(RuntimeHelpers.GetUninitializedObject(Type)) : null;
     }
 
     private static string? TextOf(object value) => Convert.ToString(value, CultureInfo.InvariantCulture);

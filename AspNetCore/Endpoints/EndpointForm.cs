@@ -95,6 +95,30 @@ internal sealed partial class EndpointForm
         let value = request.RouteValues[parameter.Name] as string
         select value is null || typed is null ? value : typed.Normalize(value, request);
 
+    /// <summary>Returns the segments of a rule's pattern that stand for typed values; none if it is for another route.</summary>
+    public List<(string Segment, TypedValue Value)> TypedSegmentsOf(string[] segments)
+    {
+        var found = new List<(string Segment, TypedValue Value)>();
+        var start = segments.TakeWhile(text => !text.Contains("**", StringComparison.Ordinal));
+        foreach (var (segment, ofRoute) in start.Zip(_pattern.PathSegments))
+        {
+            var name = ofRoute.Parts is [RoutePatternParameterPart parameter] ? parameter.Name : "";
+            var own = ofRoute.Parts is [RoutePatternLiteralPart literal] ? literal.Content : FixedValueOf(name);
+            if (own is not null && !own.Equals(segment, StringComparison.OrdinalIgnoreCase) && !segment.AsSpan().ContainsAny('*', '{'))
+            {
+                return [];
+            }
+
+            // A rule may name a version in its long form.
+            if (Array.Find(_typed, form => form.Name == name) is { } typed && name != _withLongVersion?[0].Name)
+            {
+                found.Add((segment, typed));
+            }
+        }
+
+        return found;
+    }
+
     /// <summary>Returns the request's path with one spelling of each typed value, with defaults, and without an unused value.</summary>
     /// <param name="request">The request.</param>
     /// <param name="foldsLiterals">Whether to write the route's own text in lower case.</param>

@@ -25,17 +25,6 @@ internal static class HandlerParameters
         return all.Exists(bound => bound.Source is null && (bound.Owner is null || !hasRouteValue));
     }
 
-    /// <summary>Returns the value that the handler gets if a request has none; null unless it is declared, or a name.</summary>
-    public static string? DefaultOf(Endpoint endpoint, string name)
-    {
-        var defaults =
-            from bound in AllOf(endpoint, name)
-            where bound.MayReadRoute
-            let hasName = bound.Member is ParameterInfo && (bound.Type.IsEnum || bound.Type == typeof(bool))
-            select hasName ? bound.FindDefault() : bound.DeclaredDefault;
-        return defaults.Distinct(StringComparer.Ordinal).ToList() is [{ Length: > 0 } text] ? text : null;
-    }
-
     /// <summary>Whether the handler may take a value from the path. It does not if it binds that name only from the query.</summary>
     public static bool ReadsRoute(Endpoint endpoint, string name) =>
         AllOf(endpoint, name).Any(bound => bound.Source != BindingSource.Query);

@@ -9,8 +9,8 @@ namespace Throttle.AspNetCore.Endpoints;
 /// <param name="place">The number of segments before it.</param>
 /// <param name="typed">Gives it one spelling; null if each text is another value.</param>
 /// <param name="readsQuery">Whether the handler looks for it in the form and in the query.</param>
-/// <param name="defaultText">The handler's default; null for none.</param>
-internal sealed class MissingValue(string name, int place, TypedValue? typed, bool readsQuery, string? defaultText)
+/// <param name="ofHandler">The handler's default; null for none.</param>
+internal sealed class MissingValue(string name, int place, TypedValue? typed, bool readsQuery, HandlerDefault? ofHandler)
 {
     // With its escapes, a longer value could exceed the length of an alias.
     private const int MostLength = 1_000;
@@ -22,13 +22,13 @@ internal sealed class MissingValue(string name, int place, TypedValue? typed, bo
     public static MissingValue? Of(RouteEndpoint endpoint, RoutePatternParameterPart last, bool choosesHandler)
     {
         var readsQuery = choosesHandler || HandlerParameters.MayQuery(endpoint, last.Name);
-        var defaultText = HandlerParameters.DefaultOf(endpoint, last.Name);
-        if (!readsQuery && defaultText is null)
+        var ofHandler = HandlerDefault.Of(endpoint, last.Name);
+        if (!readsQuery && ofHandler is null)
         {
             return null;
         }
 
-        return new(last.Name, endpoint.RoutePattern.PathSegments.Count - 1, TypedValue.Of(endpoint, last), readsQuery, defaultText);
+        return new(last.Name, endpoint.RoutePattern.PathSegments.Count - 1, TypedValue.Of(endpoint, last), readsQuery, ofHandler);
     }
 
     /// <summary>Returns the path with the value that the handler gets; null if the path has its own.</summary>
@@ -56,7 +56,7 @@ internal sealed class MissingValue(string name, int place, TypedValue? typed, bo
         }
 
         // The form may have any value, and is not read before the limit.
-        return readsQuery && request.HasFormContentType ? null : defaultText;
+        return readsQuery && request.HasFormContentType ? null : ofHandler?.FindFor(request);
     }
 
     private string SegmentOf(string written, HttpRequest request)

@@ -22,6 +22,14 @@ internal sealed class PageHandlers(CompiledPageActionDescriptor page)
             ? new(page)
             : null;
 
+    /// <summary>Returns the handler that any page runs for a request: the named one, or else its default.</summary>
+    public static HandlerMethodDescriptor? FindRunning(CompiledPageActionDescriptor page, HttpRequest request)
+    {
+        var name = request.RouteValues[Parameter] as string ?? request.Query[Parameter].FirstOrDefault();
+        var serving = page.HandlerMethods.Where(handler => Serves(handler.HttpMethod, request.Method)).ToList();
+        return serving.Find(handler => string.Equals(handler.Name, name, AnyCase)) ?? serving.Find(handler => handler.Name is null);
+    }
+
     /// <summary>Whether the path names a handler that the page lacks for this method. The page then runs its default handler.</summary>
     public bool LackThatOf(HttpRequest request) => request.RouteValues[Parameter] is string name
         && !page.HandlerMethods.Any(handler => name.Equals(handler.Name, AnyCase) && Serves(handler.HttpMethod, request.Method));

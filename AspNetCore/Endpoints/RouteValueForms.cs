@@ -25,6 +25,9 @@ internal static class RouteValueForms
         return TypesOf(parameter, bound).Select(Of).FirstOrDefault(form => form is not null);
     }
 
+    /// <summary>Whether a type has a form. These are value types that cannot be null.</summary>
+    public static bool HasForm(Type type) => Of(type) is not null;
+
     /// <summary>Whether the values of a parameter are names in any case.</summary>
     public static bool HasNames(RoutePatternParameterPart parameter, Type? bound) =>
         TypesOf(parameter, bound).Any(type => type.IsEnum || type == typeof(bool));

@@ -12,8 +12,15 @@ internal sealed record TypedValue(string Name, Func<string, string> Form, Bindin
     /// <summary>Returns that of a parameter; null if each text is another value.</summary>
     public static TypedValue? Of(Endpoint endpoint, RoutePatternParameterPart parameter)
     {
-        var form = parameter.IsCatchAll ? null : RouteValueForms.Of(parameter, HandlerParameters.TypeOf(endpoint, parameter.Name));
-        return form is null ? null : new(parameter.Name, form, BindingFallback.Of(endpoint, parameter.Name));
+        if (parameter.IsCatchAll)
+        {
+            return null;
+        }
+
+        var type = HandlerParameters.TypeOf(endpoint, parameter.Name);
+        var form = RouteValueForms.Of(parameter, type);
+        var fallback = form is not null || type == typeof(string) ? BindingFallback.Of(endpoint, parameter.Name) : null;
+        return form is null && fallback is null ? null : new(parameter.Name, form ?? (text => text), fallback);
     }
 
     /// <summary>Returns the one spelling of the value that the handler gets for a text.</summary>

@@ -14,6 +14,7 @@ public sealed class InvalidValueTests
     [InlineData("/Orders/Details/x", "/Orders/Details/y", "/Orders/Details/7x", "/Orders/Details/7")]
     [InlineData("/Catalog/Day/Friday", "/Catalog/Day/never", "/Catalog/Day/99", "/Catalog/Day/monday")]
     [InlineData("/Catalog/Color/Black", "/Catalog/Color/x", "/Catalog/Color/0", "/Catalog/Color/Red")]
+    [InlineData("/Catalog/Language/en", "/Catalog/Language/%20", "/Catalog/Language/%09", "/Catalog/Language/de")]
     [InlineData("/Catalog/Price/0", "/Catalog/Price/(5)", "/Catalog/Price/1e40", "/Catalog/Price/1,000")]
     [InlineData("/Catalog/Model/x", "/Catalog/Model/y", "/Catalog/Model/z", "/Catalog/Model/0f8fad5b-d9cb-469f-a165-70867728950e")]
     public async Task Texts_ThatGiveTheActionOneValue_AreOneKey(string first, string second, string third, string other)
@@ -25,6 +26,14 @@ public sealed class InvalidValueTests
             Assert.Equal(await ReadAsync(app.Client, first), await ReadAsync(app.Client, second));
             Assert.Equal("429 200 200", await app.AskAsync(third, other, other));
         }
+    }
+
+    [Fact]
+    public async Task Text_ThatAnApiControllerRejects_SpendsNoLimitOfTheDefault()
+    {
+        await using var app = await StartAsync(Twice("path", "/sheets/1"));
+
+        Assert.Equal("400 400 200 200 429", await app.AskAsync("/sheets/x", "/sheets/y", "/sheets/1", "/sheets", "/sheets/1"));
     }
 
     [Fact]

@@ -215,6 +215,7 @@ public sealed class RouteValueTests
     [InlineData("/Catalog/List", "1")]
     [InlineData("/Catalog/Day", "Friday")]
     [InlineData("/Catalog/Color", "Black")]
+    [InlineData("/Catalog/Price", "0")]
     [InlineData("/list", "3")]
     public async Task Value_ThatThePathLacks_CountsAsTheHandlersDefault(string path, string value)
     {

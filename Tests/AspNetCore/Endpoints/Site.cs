@@ -54,6 +54,8 @@ public static class Site
 
         public string Rename(RoutedSelection selection) => $"{selection?.Id}";
 
+        public string Language([FromRoute] string id = "en") => id;
+
         public string Coded([ModelBinder<InvalidValueTests.LengthBinder>] int id) => $"{id}";
     }
 
@@ -77,6 +79,9 @@ public static class Site
 
         [HttpGet("/pages/{id?}")]
         public string Page(int? id) => $"page {id}";
+
+        [HttpGet("/sheets/{id?}")]
+        public string Sheet(int id = 1) => $"sheet {id}";
 
         [HttpGet("/rest/v{version:apiVersion}/dual")]
         [HttpGet("/rest/dual")]

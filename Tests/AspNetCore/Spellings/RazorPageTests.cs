@@ -53,6 +53,20 @@ public sealed class RazorPageTests
         Assert.Equal(path == "/account", isNamed);
     }
 
+    [Theory]
+    [InlineData("/news/1", "GET /news", "GET /news/x?handler=none", "news-1", "GET /news?handler=feed", "feed-2")]
+    [InlineData("/news/2", "GET /news?handler=FEED", "HEAD /news/x?handler=feed", "feed-2", "GET /news/x", "news-1")]
+    [InlineData("/news/0", "POST /news", "POST /news/x", "post-0", "GET /news", "news-1")]
+    public async Task Default_OfThePagesHandlerThatRuns_IsCounted(
+        string path, string first, string second, string handler, string ofOther, string other)
+    {
+        await using var site = await StartAsync(LimitedSite.RuleOf("news", "*", path, "ip"));
+
+        Assert.Equal(Limit, await RunAsync(site, first, handler));
+        Assert.Equal(0, await RunAsync(site, second, handler));
+        Assert.Equal(Requests, await RunAsync(site, ofOther, other));
+    }
+
     [Fact]
     public async Task Head_OfAPageWithOnHead_IsNotCountedAsGet()
     {
