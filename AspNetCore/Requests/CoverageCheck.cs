@@ -52,6 +52,7 @@ internal sealed class CoverageCheck(
         var coverage = new RuleCoverage(EndpointOutlines.Of(Endpoints, options.Value));
         WarnOf(coverage.FindPartial(rules));
         WarnOf(options.Value.HasAttributeCode ? [] : FindDeadRoutes(rules));
+        WarnOf(MisspelledValues.Find(rules, Endpoints, options.Value));
         WarnOf(EarlyBranches.Find(rules, options.Value.EarlyBranches));
     }
 

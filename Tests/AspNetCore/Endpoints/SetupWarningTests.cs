@@ -170,6 +170,12 @@ public sealed class SetupWarningTests
     [InlineData("path", "/Orders/Details/{id}", "or bind the value with [FromRoute]")]
     [InlineData("path", "/Orders/Show/{id}", null)]
     [InlineData("path", "/Orders/Show/7", null)]
+    [InlineData("path", "/Orders/Show/007", "names the value '007' of '/Orders/Show/{id?}', and misses its other spellings. Write '7'")]
+    [InlineData("path", "/catalog/time/10:00", "Write '10:00:00'")]
+    [InlineData("path", "/Catalog/Price/9.90/**", "Write '9.9'")]
+    [InlineData("path", "/Catalog/Day/1", "Write 'Monday'")]
+    [InlineData("path", "/Catalog/Day/monday", null)]
+    [InlineData("path", "/Catalog/Price/0*", null)]
     [InlineData("path", "/Home/Index", "but not '/Home' or '/'")]
     [InlineData("path", "\\/Home/Index", null)]
     [InlineData("path", "/signin", "but not '/logon'")]
@@ -252,6 +258,18 @@ public sealed class SetupWarningTests
             Twice("route", "/Account/Login"), configure: options => options.Attributes = _ => [(attribute, "/Account/Login")]);
 
         await app.StatusesAsync(2, "/Home/Privacy");
+
+        app.AssertLogged(warning);
+    }
+
+    [Theory]
+    [InlineData("0f8fad5bd9cb469fa16570867728950e", "Write '0f8fad5b-d9cb-469f-a165-70867728950e'")]
+    [InlineData("0F8FAD5B-D9CB-469F-A165-70867728950E", null)]
+    [InlineData("pro", null)]
+    public async Task Plan_InASpellingThatNoKeyHas_IsNamedAtTheStart(string plan, string? warning)
+    {
+        var rule = Twice("path", "/Catalog/Edit/{customer}", "customer");
+        await using var app = await StartAsync(rule with { Plans = new("customer", [new(plan, rule.Limit)]) });
 
         app.AssertLogged(warning);
     }
