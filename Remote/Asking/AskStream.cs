@@ -26,6 +26,9 @@ internal sealed class AskStream : IDisposable
     private readonly PendingAsk _greeting = new(new(), 0);
     private readonly SilenceWatch _silence;
     private readonly ITimer _keepAlive;
+
+    // A failed request wakes its caller. Until the server's notice is queued, nobody may confirm that request or end the stream.
+    private readonly Lock _abandoning = new();
     private ulong _last;
     private ulong _oldestOpen = 1;
     private long _bytes;
@@ -96,25 +99,30 @@ internal sealed class AskStream : IDisposable
     /// <summary>Fails a request, unless it has its answer. The server takes back whatever it grants.</summary>
     public void Abandon(PendingAsk ask, Exception reason)
     {
-        if (!ask.TrySetException(reason))
+        lock (_abandoning)
         {
-            return;
-        }
+            if (!ask.TrySetException(reason))
+            {
+                return;
+            }
 
-        if (ask.Request.Requests.Count > 0)
-        {
-            _hasAbandoned = true;
-            _unsent.Writer.TryWrite(new() { Number = ask.Request.Number, Cancel = true, Abandon = true });
-        }
+            if (ask.Request.Requests.Count > 0)
+            {
+                _hasAbandoned = true;
+                _unsent.Writer.TryWrite(new() { Number = ask.Request.Number, Cancel = true, Abandon = true });
+            }
 
-        Forget(ask.Request.Number);
+            Forget(ask.Request.Number);
+        }
     }
 
-    /// <summary>Forgets a request. The last one ends a stream that takes no more.</summary>
-    public void Forget(ulong number)
+    /// <summary>Makes a kept answer final, unless it was abandoned.</summary>
+    public void Release(PendingAsk ask)
     {
-        _open.TryRemove(number, out _);
-        EndIfDone();
+        lock (_abandoning)
+        {
+            Forget(ask.Request.Number);
+        }
     }
 
     /// <summary>Takes no more requests, and ends the stream after the last answer.</summary>
@@ -228,6 +236,13 @@ internal sealed class AskStream : IDisposable
         {
             End(reason);
         }
+    }
+
+    /// <summary>Forgets a request. The last one ends a stream that takes no more.</summary>
+    private void Forget(ulong number)
+    {
+        _open.TryRemove(number, out _);
+        EndIfDone();
     }
 
     private void EndIfDone()

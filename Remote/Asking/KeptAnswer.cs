@@ -43,7 +43,7 @@ internal sealed class KeptAnswer(AskConnection connection) : IDisposable
     {
         if (_ask is not null)
         {
-            connection.StreamOf(_ask)?.Forget(_ask.Request.Number);
+            connection.StreamOf(_ask)?.Release(_ask);
             _ask = null;
         }
     }
