@@ -95,6 +95,21 @@ internal sealed partial class EndpointForm
         let value = request.RouteValues[parameter.Name] as string
         select value is null || typed is null ? value : typed.Normalize(value, request);
 
+    /// <summary>Whether a request spells a typed value unlike keys, by more than its case. A version does not count.</summary>
+    public bool HasRespelledValue(HttpRequest request)
+    {
+        foreach (var typed in _typed)
+        {
+            var written = typed.Name == _withLongVersion?[0].Name ? null : request.RouteValues[typed.Name] as string;
+            if (written is not null && !written.Equals(typed.Form(written), StringComparison.OrdinalIgnoreCase))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
     /// <summary>Returns the segments of a rule's pattern that stand for typed values; none if it is for another route.</summary>
     public List<(string Segment, TypedValue Value)> TypedSegmentsOf(string[] segments)
     {

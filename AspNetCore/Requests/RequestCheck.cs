@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Http.Features.Authentication;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
+using Throttle.AspNetCore.Endpoints;
 using Throttle.Core;
 using Throttle.Core.Rules;
 using Throttle.Core.Rules.Matching;
@@ -26,6 +27,7 @@ internal sealed class RequestCheck(
     private readonly ThrottleMiddlewareOptions _options = options.Value;
     private volatile bool _knowsProxy;
     private volatile bool _knowsUsers;
+    private volatile bool _knowsSpellings;
     private int _nameless;
 
     private Func<RuleSet, AttributeSource> Describe => field ??= SourceFor;
@@ -73,6 +75,11 @@ internal sealed class RequestCheck(
             prefixes.Run(context, attributes, rules);
         }
 
+        if (rules is null && !_knowsSpellings && !_options.ExactSpellings)
+        {
+            CheckSpelling(context);
+        }
+
         if (rules is not null)
         {
             coverage.Run(rules);
@@ -111,6 +118,17 @@ internal sealed class RequestCheck(
         {
             log.Warn("options.TrustsForwardedPrefix is set, but X-Forwarded-Prefix has not become the base of a request. "
                 + "Call UseForwardedHeaders before UseThrottle, with XForwardedPrefix and your proxy among the known ones");
+        }
+    }
+
+    /// <summary>Only rules in the process can be searched for <see cref="MisspelledValues"/>.</summary>
+    private void CheckSpelling(HttpContext context)
+    {
+        if (EndpointForm.Of(context.GetEndpoint()) is { } form && form.HasRespelledValue(context.Request))
+        {
+            _knowsSpellings = true;
+            log.Inform($"Clients spell a value of '{form.Route}' unlike keys, as in 9.90 for 9.9, or a GUID without dashes. "
+                + "If a pattern or a plan of the server names such a value, it needs the spelling of keys");
         }
     }
 

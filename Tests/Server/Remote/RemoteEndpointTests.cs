@@ -72,6 +72,7 @@ public sealed class RemoteEndpointTests
     [Theory]
     [InlineData("/old", "Middleware changes the paths of some requests")]
     [InlineData("/price.txt", "Static files are served before UseThrottle")]
+    [InlineData("/new/9.90", "Clients spell a value of '/new/{price:decimal?}' unlike keys")]
     [InlineData("/early", "No rule counts the branches that come before UseThrottle: /early")]
     public async Task Path_ThatMayAvoidARuleOfTheServer_GetsOneLineAndNoWarning(string path, string line)
     {
@@ -79,7 +80,7 @@ public sealed class RemoteEndpointTests
         folder.Write("price.txt", "7");
         using var files = new PhysicalFileProvider(folder.Root);
         await using var node = await TestNode.StartAsync(Rules, GrpcCaller.Listen);
-        await using var site = new PageSite(AddressOf(node), app => app.MapGet("/new", () => "in"), app => app
+        await using var site = new PageSite(AddressOf(node), app => app.MapGet("/new/{price:decimal?}", () => "in"), app => app
             .UseRewriter(new RewriteOptions().AddRewrite("^old$", "new", skipRemainingRules: true))
             .UseStaticFiles(new StaticFileOptions { FileProvider = files })
             .Map("/early", branch => branch.Run(_ => Task.CompletedTask)));
