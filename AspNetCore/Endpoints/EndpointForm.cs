@@ -18,6 +18,9 @@ internal sealed partial class EndpointForm
     private readonly TypedValue[] _typed;
     private readonly TypedValue[]? _withLongVersion;
 
+    // A rule may name a version in its short form or in its long one. Every other typed value has one right spelling.
+    private readonly TypedValue[] _withoutVersion;
+
     // The default of each segment; null if it has none, or if the default chooses the action.
     private readonly string?[] _defaults;
     private readonly bool _hasDefaults;
@@ -34,6 +37,7 @@ internal sealed partial class EndpointForm
         _typed = [.. free.Select(parameter => TypedValue.Of(endpoint, parameter)).OfType<TypedValue>()];
         var version = _pattern.Parameters.FirstOrDefault(ApiVersions.IsIn);
         _withLongVersion = version is null ? null : [new(version.Name, ApiVersions.LongFormOf), .. _typed];
+        _withoutVersion = Array.FindAll(_typed, typed => typed.Name != version?.Name);
         _defaults = [.. _pattern.PathSegments.Select(DefaultOf)];
         _hasDefaults = Array.Exists(_defaults, value => value is not null);
         _literals = new(_pattern, FixedValueOf);
@@ -95,12 +99,12 @@ internal sealed partial class EndpointForm
         let value = request.RouteValues[parameter.Name] as string
         select value is null || typed is null ? value : typed.Normalize(value, request);
 
-    /// <summary>Whether a request spells a typed value unlike keys, by more than its case. A version does not count.</summary>
+    /// <summary>Whether a typed value of a request differs from its spelling in keys by more than its case.</summary>
     public bool HasRespelledValue(HttpRequest request)
     {
-        foreach (var typed in _typed)
+        foreach (var typed in _withoutVersion)
         {
-            var written = typed.Name == _withLongVersion?[0].Name ? null : request.RouteValues[typed.Name] as string;
+            var written = request.RouteValues[typed.Name] as string;
             if (written is not null && !written.Equals(typed.Form(written), StringComparison.OrdinalIgnoreCase))
             {
                 return true;
@@ -124,8 +128,7 @@ internal sealed partial class EndpointForm
                 return [];
             }
 
-            // A rule may name a version in its long form.
-            if (Array.Find(_typed, form => form.Name == name) is { } typed && name != _withLongVersion?[0].Name)
+            if (Array.Find(_withoutVersion, form => form.Name == name) is { } typed)
             {
                 found.Add((segment, typed));
             }

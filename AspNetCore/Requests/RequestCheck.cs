@@ -128,7 +128,7 @@ internal sealed class RequestCheck(
         {
             _knowsSpellings = true;
             log.Inform($"Clients spell a value of '{form.Route}' unlike keys, as in 9.90 for 9.9, or a GUID without dashes. "
-                + "If a pattern or a plan of the server names such a value, it needs the spelling of keys");
+                + "In the server's patterns and plans, write such a value as its listed key has it");
         }
     }
 

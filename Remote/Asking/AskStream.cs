@@ -27,7 +27,7 @@ internal sealed class AskStream : IDisposable
     private readonly SilenceWatch _silence;
     private readonly ITimer _keepAlive;
 
-    // A failed request wakes its caller. Until the server's notice is queued, nobody may confirm that request or end the stream.
+    // A failed request wakes its caller. That caller must not confirm it, or end the stream, before 'abandon' is queued.
     private readonly Lock _abandoning = new();
     private ulong _last;
     private ulong _oldestOpen = 1;
