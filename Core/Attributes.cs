@@ -199,14 +199,19 @@ public readonly struct Attributes : IReadOnlyCollection<(string Name, string Val
         return null;
     }
 
-    /// <summary>Returns the value that chooses a limit, in the case from <see cref="WithPlan"/>.</summary>
+    /// <summary>Returns the value that chooses a limit, in the spelling from <see cref="WithPlan"/>.</summary>
     internal string? FindPlan(string name)
     {
         var value = Find(name);
-        return FindAlias(PlanAlias) is { } plan && plan.Equals(value, StringComparison.OrdinalIgnoreCase) ? plan : value;
+        if (FindAlias(PlanAlias) is not { } plan)
+        {
+            return value;
+        }
+
+        return Spelling.OfValue(name, plan, Ignores).Equals(value, StringComparison.OrdinalIgnoreCase) ? plan : value;
     }
 
-    /// <summary>Returns these attributes with the name of a plan, which one of their values has in another case.</summary>
+    /// <summary>Returns these attributes with the name of a plan, which one of their values has in another spelling.</summary>
     internal Attributes WithPlan(string plan) => WithSpellings(OtherSpellings.None, [(PlanAlias, plan)]);
 
     /// <summary>Returns these attributes for rules that also count other spellings.</summary>

@@ -66,9 +66,6 @@ internal sealed class RequestMatcher(KeyOverrides overrides, MonotonicClock cloc
     private static bool LacksRuleInOneReading(RuleSet set, in ThrottleRequest request) =>
         request.Rule is null && request.Attributes.Spellings != OtherSpellings.None && !set.CoversEachReading(request.Attributes);
 
-    private static ThrottleRequest AsSeenBy(RuleSet set, int index, in ThrottleRequest request) =>
-        request with { Attributes = set.AttributesFor(index, request.Attributes) };
-
     /// <summary>Returns each bucket of any part once, in the order of the rules; none if an unmatched part is refused.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
     private BucketCall[] MatchParts(RuleSet set, in ThrottleRequest request, bool isFree)
@@ -107,7 +104,7 @@ internal sealed class RequestMatcher(KeyOverrides overrides, MonotonicClock cloc
 
         try
         {
-            var seen = AsSeenBy(head.Set, index, AsSeenBy(head.Set, head.Index, request));
+            var seen = request with { Attributes = head.Set.AttributesForTarget(index, head.Index, request.Attributes) };
             CreatePlainCall(head.Set, index, seen, isFree: false, out var target);
             return target.Key == head.Key ? target : Spellings.WithKey(target, head.Key);
         }
@@ -169,7 +166,7 @@ internal sealed class RequestMatcher(KeyOverrides overrides, MonotonicClock cloc
     [MethodImpl(MethodImplOptions.NoInlining)]
     private void CreateCallByView(RuleSet set, int index, in ThrottleRequest request, bool isFree, out BucketCall call)
     {
-        var seen = AsSeenBy(set, index, request);
+        var seen = request with { Attributes = set.AttributesFor(index, request.Attributes) };
         CreatePlainCall(set, index, seen, isFree, out call);
         if (request.Key is null)
         {

@@ -152,6 +152,19 @@ public sealed partial class RuleSet
     /// <summary>Returns the attributes from which a rule makes its key, cost and plan; see <see cref="RuleView"/>.</summary>
     internal Attributes AttributesFor(int index, in Attributes attributes) => ViewFor(index, attributes)?.Of(attributes) ?? attributes;
 
+    /// <summary>Returns the attributes from which a present or former target of a rule makes its cost and plan.</summary>
+    internal Attributes AttributesForTarget(int target, int head, in Attributes attributes)
+    {
+        var ofHead = AttributesFor(head, attributes);
+        if (ofHead.Count == attributes.Count)
+        {
+            return AttributesFor(target, attributes);
+        }
+
+        var view = ViewFor(target, attributes) ?? RuleView.OfAliases;
+        return view.Of(attributes, [.. ofHead.Skip(attributes.Count)]);
+    }
+
     /// <summary>Whether another rule overflows into this one.</summary>
     internal bool IsOverflowTarget(Rule rule) => _overflowTargets.Contains(rule.Id);
 

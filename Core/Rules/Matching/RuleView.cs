@@ -30,6 +30,9 @@ internal sealed class RuleView
 
     private bool HasPlansByParameter { get; init; }
 
+    /// <summary>Whether the path of a plan has capitals or a last slash, which a normalized request lacks.</summary>
+    private bool HasPlansByLoosePath { get; init; }
+
     /// <summary>Whether a key has the case of the value that chooses the plan. If not, its other cases belong to the same caller.</summary>
     private bool KeepsCaseOfPlans { get; init; }
 
@@ -60,9 +63,11 @@ internal sealed class RuleView
     /// <summary>
     /// Returns the attributes of a request as the rule counts them. Its own attributes come before parameters of their names.
     /// </summary>
-    public Attributes Of(in Attributes request)
+    /// <param name="request">The request.</param>
+    /// <param name="inherited">The parameters of the rule for which this one pays. They come before its own.</param>
+    public Attributes Of(in Attributes request, ReadOnlySpan<(string Name, string Value)> inherited = default)
     {
-        if (!MayDifferFrom(request))
+        if (inherited.IsEmpty && !MayDifferFrom(request))
         {
             return request;
         }
@@ -75,6 +80,7 @@ internal sealed class RuleView
             Replace(all, name, NormalValueOf(name, value, request), request);
         }
 
+        all.AddRange(inherited);
         foreach (var view in _paths)
         {
             Replace(all, view.Attribute, view.Read(request, all), request);
@@ -86,7 +92,7 @@ internal sealed class RuleView
         }
 
         var seen = request.WithValues([.. all]);
-        var plan = HasPlansByParameter ? FindPlanInOtherCase(seen, request) : null;
+        var plan = HasPlansByParameter ? FindPlanInOtherCase(seen, request) : FindPlanOfNormalPath(seen, request);
         return plan is null ? seen : seen.WithPlan(plan.Value);
     }
 
@@ -114,12 +120,16 @@ internal sealed class RuleView
         return new(parameters, [.. paths], [.. methods], rule.Plans)
         {
             HasPlansByParameter = rule.Plans is { } plans && parameters.Contains(plans.By),
+            HasPlansByLoosePath = rule.Plans?.All.Any(plan => IsLoosePath(rule.Plans.By, plan.Value)) == true,
             KeepsCaseOfPlans = rule.Key.Any(part => part.Attribute == rule.Plans?.By && part.Normalize("A") != part.Normalize("a")),
         };
     }
 
     private static PathView? ViewOfPlans(Rule rule, string path) =>
         rule.Plans?.By == path ? new(path, rule.Plans.All.Select(plan => Condition.Exactly(plan.Value))) : null;
+
+    private static bool IsLoosePath(string name, string value) =>
+        Spelling.OfValue(name, value, IgnoredSpelling.PathCase | IgnoredSpelling.LastSlash) != value;
 
     private static bool HasAliases(string name) => Spelling.IsPath(name) || Spelling.IsMethod(name) || Spelling.IsRoute(name);
 
@@ -150,7 +160,7 @@ internal sealed class RuleView
 
     private bool MayDifferFrom(in Attributes request)
     {
-        if (Parameters.Length > 0 || !request.Aliases.IsEmpty)
+        if (Parameters.Length > 0 || HasPlansByLoosePath || !request.Aliases.IsEmpty)
         {
             return true;
         }
@@ -180,7 +190,7 @@ internal sealed class RuleView
     {
         var name = _plans!.By;
         var anyCase = request.Spellings.HasFlag(OtherSpellings.PathCase) || request.Ignores.HasFlag(IgnoredSpelling.PathCase);
-        if (!anyCase || request.Find(name) is not null || seen.Find(name) is not { } value || PlanNamedBy(name, value) is not null)
+        if (!anyCase || request.Find(name) is not null || seen.Find(name) is not { } value || PlanNamedBy(name, value, request) is not null)
         {
             return null;
         }
@@ -199,8 +209,33 @@ internal sealed class RuleView
         (request.Ignores.HasFlag(IgnoredSpelling.PathCase) && Guid.TryParseExact(value, "D", out _))
         || Array.Exists(_paths, view => view.HasInSeveralCases(request, name, value));
 
-    private Plan? PlanNamedBy(string name, string value) =>
-        name == _plans?.By ? _plans.All.FirstOrDefault(plan => plan.Value == value) : null;
+    private Plan? FindPlanOfNormalPath(in Attributes seen, in Attributes request)
+    {
+        if (!HasPlansByLoosePath || seen.Find(_plans!.By) is not { } path)
+        {
+            return null;
+        }
+
+        var plan = PlanNamedBy(_plans.By, path, request);
+        return plan?.Value == path ? null : plan;
+    }
+
+    private Plan? PlanNamedBy(string name, string value, in Attributes request)
+    {
+        if (name != _plans?.By)
+        {
+            return null;
+        }
+
+        var exact = _plans.All.FirstOrDefault(plan => plan.Value == value);
+        if (exact is not null || !HasPlansByLoosePath)
+        {
+            return exact;
+        }
+
+        var ignored = request.Ignores;
+        return _plans.All.FirstOrDefault(plan => Spelling.OfValue(name, plan.Value, ignored) == value);
+    }
 
     /// <summary>A value that names a plan keeps its spelling. No other spelling earns an unlimited plan, which is an exemption.</summary>
     private void Replace(List<(string Name, string Value)> all, string name, string? value, in Attributes request)
@@ -211,8 +246,8 @@ internal sealed class RuleView
         }
 
         var place = all.FindIndex(item => item.Name == name);
-        var namesPlan = PlanNamedBy(name, all[place].Value) is not null;
-        var keepsSpelling = namesPlan ? !request.IsOnlyClaimedBase(name) : PlanNamedBy(name, value) is { Limit: UnlimitedSpec };
+        var namesPlan = PlanNamedBy(name, all[place].Value, request) is not null;
+        var keepsSpelling = namesPlan ? !request.IsOnlyClaimedBase(name) : PlanNamedBy(name, value, request) is { Limit: UnlimitedSpec };
         if (!keepsSpelling)
         {
             all[place] = (name, value);

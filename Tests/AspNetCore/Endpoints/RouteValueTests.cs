@@ -197,6 +197,23 @@ public sealed class RouteValueTests
     }
 
     [Theory]
+    [InlineData("/Export")]
+    [InlineData("/export/")]
+    [InlineData("/export")]
+    public async Task Plan_ByThePath_HoldsInAnySpelling(string plan)
+    {
+        var cases = new[] { (LimitBy.SlidingLog("one", 1, "1h").Limit, "200 429 429"), (new UnlimitedSpec(), "200 200 200") };
+        foreach (var (limit, statuses) in cases)
+        {
+            var rule = Twice("path", "/**", "path") with { Plans = new("path", [new(plan, limit)]) };
+            await using var app = await StartAsync(rule, app => app.MapGet("/export", () => "in"));
+
+            Assert.Equal(statuses, await app.AskAsync("/EXPORT", "/export", "/Export/"));
+            Assert.Equal("200 200 429", await app.StatusesAsync(3, "/Account/Login"));
+        }
+    }
+
+    [Theory]
     [InlineData("Privacy", "privacy", "/Home/Privacy")]
     [InlineData("0F8FAD5B-D9CB-469F-A165-70867728950E", "0f8fad5b-d9cb-469f-a165-70867728950e", "/g/0F8FAD5BD9CB469FA16570867728950E")]
     public async Task Plan_InAnotherCase_KeepsTheKeyAndItsUse(string plan, string key, string path)
