@@ -17,19 +17,34 @@ internal sealed record BoundValue(
 {
     public bool MayReadRoute => Source is null || Source == BindingSource.Path;
 
-    /// <summary>Returns the value that MVC leaves if a request has none, or null. A property's initializer is not known here.</summary>
+    public bool MayHaveDefault => Member is PropertyInfo || FindDeclared() is not null;
+
+    /// <summary>Returns the value that MVC leaves if a request has none, or null. For a property, it creates an instance.</summary>
+    public string? FindDefault(IServiceProvider services)
+    {
+        if (Member is not PropertyInfo property || !InitialValue.TryRead(property, isOfModel: Owner is not null, services, out var initial))
+        {
+            return FindDeclared();
+        }
+
+        return TextOf(initial);
+    }
+
+    /// <summary>The text of a type without a form is the application's code, and need not be a value of a path.</summary>
+    private static string? TextOf(object? value)
+    {
+        var hasText = value is string { Length: > 0 } or char || (value is not null && RouteValueForms.HasForm(value.GetType()));
+        return hasText ? Convert.ToString(value, CultureInfo.InvariantCulture) : null;
+    }
+
     [UnconditionalSuppressMessage("Trimming", "IL2072", Justification = "The default of a value type needs no constructor.")]
-    public string? FindDefault()
+    private string? FindDeclared()
     {
         if (Member is ParameterInfo { HasDefaultValue: true, DefaultValue: { } declared })
         {
             return TextOf(declared);
         }
 
-        // The text of any other type is the application's code, and need not be a value of a path.
-        var hasZero = RouteValueForms.HasForm(Type);
-        return hasZero ? TextOf(RuntimeHelpers.GetUninitializedObject(Type)) : null;
+        return RouteValueForms.HasForm(Type) ? TextOf(RuntimeHelpers.GetUninitializedObject(Type)) : null;
     }
-
-    private static string? TextOf(object value) => Convert.ToString(value, CultureInfo.InvariantCulture);
 }

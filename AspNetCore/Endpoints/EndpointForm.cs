@@ -41,7 +41,7 @@ internal sealed partial class EndpointForm
         _defaults = [.. _pattern.PathSegments.Select(DefaultOf)];
         _hasDefaults = Array.Exists(_defaults, value => value is not null);
         _literals = new(_pattern, FixedValueOf);
-        OtherCase = OtherCase.Of(endpoint, FixedValueOf);
+        OtherCase = OtherCase.Of(endpoint, FixedValueOf, _typed);
         _assetName = StaticAssetNames.FindOriginal(endpoint);
         if (_pattern.PathSegments is [.., { Parts: [RoutePatternParameterPart { IsOptional: true } last] }])
         {

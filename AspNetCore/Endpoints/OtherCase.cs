@@ -18,7 +18,8 @@ internal sealed class OtherCase
     /// <summary>Returns that of a route; null if it has neither capitals nor such names.</summary>
     /// <param name="endpoint">The endpoint of the route.</param>
     /// <param name="fixedValueOf">Returns the only value of a parameter; null if it may have any.</param>
-    public static OtherCase? Of(RouteEndpoint endpoint, Func<string, string?> fixedValueOf)
+    /// <param name="typed">Its typed values.</param>
+    public static OtherCase? Of(RouteEndpoint endpoint, Func<string, string?> fixedValueOf, TypedValue[] typed)
     {
         var spellers = endpoint.RoutePattern.PathSegments.Select(SpellerOf).ToArray();
         return Array.TrueForAll(spellers, speller => speller is null) ? null : new(spellers);
@@ -28,6 +29,7 @@ internal sealed class OtherCase
             [RoutePatternLiteralPart literal] => SpellerOfText(literal.Content),
             [RoutePatternParameterPart parameter] when fixedValueOf(parameter.Name) is { } text => SpellerOfText(text),
             [RoutePatternParameterPart parameter] when HasNames(parameter) => SwapCase,
+            [RoutePatternParameterPart parameter] => SpellerOfOwnType(Array.Find(typed, value => value.Name == parameter.Name)),
             _ => null,
         };
 
@@ -48,6 +50,18 @@ internal sealed class OtherCase
 
     private static Func<string, string>? SpellerOfText(string declared) =>
         declared.Any(char.IsUpper) ? text => text.Equals(declared, StringComparison.OrdinalIgnoreCase) ? declared : text : null;
+
+    /// <summary>Only the type's code knows whether it ignores case.</summary>
+    private static Func<string, string>? SpellerOfOwnType(TypedValue? typed)
+    {
+        return typed is { HasOwnType: true } ? Spell : null;
+
+        string Spell(string text)
+        {
+            var other = SwapCase(text);
+            return other != text && typed.Form(other) == text ? other : text;
+        }
+    }
 
     private static string SwapCase(string name) => name.Any(char.IsLower) ? name.ToUpperInvariant() : name.ToLowerInvariant();
 }

@@ -9,6 +9,9 @@ namespace Throttle.AspNetCore.Endpoints;
 /// <param name="Fallback">Knows the value for other texts; null if they do not reach the handler.</param>
 internal sealed record TypedValue(string Name, Func<string, string> Form, BindingFallback? Fallback = null)
 {
+    /// <summary>Whether the code of its type makes the form.</summary>
+    public bool HasOwnType => Form.Target is OwnTypeForm;
+
     /// <summary>Returns that of a parameter; null if each text is another value.</summary>
     public static TypedValue? Of(Endpoint endpoint, RoutePatternParameterPart parameter)
     {
@@ -18,11 +21,26 @@ internal sealed record TypedValue(string Name, Func<string, string> Form, Bindin
         }
 
         var type = HandlerParameters.TypeOf(endpoint, parameter.Name);
-        var form = RouteValueForms.Of(parameter, type);
+        var form = FormOf(endpoint, parameter, type);
         var fallback = form is not null || type == typeof(string) ? BindingFallback.Of(endpoint, parameter.Name) : null;
         return form is null && fallback is null ? null : new(parameter.Name, form ?? (text => text), fallback);
     }
 
     /// <summary>Returns the one spelling of the value that the handler gets for a text.</summary>
     public string Normalize(string text, HttpRequest request) => Form(Fallback?.FindFor(text, request) ?? text);
+
+    private static Func<string, string>? FormOf(Endpoint endpoint, RoutePatternParameterPart parameter, Type? type)
+    {
+        var standard = RouteValueForms.Of(parameter, type);
+
+        // The converter of an enum may know further names.
+        var isEnum = type is not null && (Nullable.GetUnderlyingType(type) ?? type).IsEnum;
+        var own = standard is null || isEnum ? OwnTypeForm.Of(endpoint, type) : null;
+        if (own is null)
+        {
+            return standard;
+        }
+
+        return standard is null ? own.Spell : text => standard(own.Spell(text));
+    }
 }

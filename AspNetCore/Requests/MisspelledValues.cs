@@ -26,6 +26,7 @@ internal static class MisspelledValues
         from form in forms
         from typed in form.TypedSegmentsOf(segments)
         from text in ValuesOf(typed.Segment, rule)
+        where !text.AsSpan().ContainsAny('*', '{')
         let normal = typed.Value.Form(text)
         where !normal.Equals(text, AnyCase) && !Names(rule, condition, normal)
         select $"The rule '{rule.Id}' names the value '{text}' of '{form.Route}', and misses its other spellings. Write '{normal}'";

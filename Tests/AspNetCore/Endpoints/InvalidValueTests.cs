@@ -16,6 +16,7 @@ public sealed class InvalidValueTests
     [InlineData("/Catalog/Color/Black", "/Catalog/Color/x", "/Catalog/Color/0", "/Catalog/Color/Red")]
     [InlineData("/Catalog/Language/en", "/Catalog/Language/%20", "/Catalog/Language/%09", "/Catalog/Language/de")]
     [InlineData("/Catalog/Price/0", "/Catalog/Price/(5)", "/Catalog/Price/1e40", "/Catalog/Price/1,000")]
+    [InlineData("/Catalog/Paged/4", "/Catalog/Paged/x", "/Catalog/Paged/y", "/Catalog/Paged/0")]
     [InlineData("/Catalog/Model/x", "/Catalog/Model/y", "/Catalog/Model/z", "/Catalog/Model/0f8fad5b-d9cb-469f-a165-70867728950e")]
     public async Task Texts_ThatGiveTheActionOneValue_AreOneKey(string first, string second, string third, string other)
     {

@@ -233,6 +233,8 @@ public sealed class RouteValueTests
     [InlineData("/Catalog/Day", "Friday")]
     [InlineData("/Catalog/Color", "Black")]
     [InlineData("/Catalog/Price", "0")]
+    [InlineData("/Catalog/Paged", "4")]
+    [InlineData("/Archive/Tag", "all")]
     [InlineData("/list", "3")]
     public async Task Value_ThatThePathLacks_CountsAsTheHandlersDefault(string path, string value)
     {

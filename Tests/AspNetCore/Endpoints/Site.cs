@@ -1,3 +1,4 @@
+using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Mvc;
 
 namespace Throttle.Tests.AspNetCore.Endpoints;
@@ -56,7 +57,21 @@ public static class Site
 
         public string Language([FromRoute] string id = "en") => id;
 
+        public string Shirt([FromRoute] ShirtSize id) => $"{id}";
+
+        public string Ticket([FromRoute] TicketId id) => $"{id}";
+
+        public string Paged(Paging paging) => $"{paging?.Id}";
+
         public string Coded([ModelBinder<InvalidValueTests.LengthBinder>] int id) => $"{id}";
+    }
+
+    public sealed class ArchiveController(IWebHostEnvironment environment) : Controller
+    {
+        [FromRoute]
+        public string? Id { get; set; } = environment.EnvironmentName.Length > 0 ? "all" : null;
+
+        public string Tag() => $"{Id}";
     }
 
     [ApiController]
@@ -82,6 +97,9 @@ public static class Site
 
         [HttpGet("/sheets/{id?}")]
         public string Sheet(int id = 1) => $"sheet {id}";
+
+        [HttpGet("/shirts/{id}")]
+        public string Shirt(ShirtSize id) => $"{id}";
 
         [HttpGet("/rest/v{version:apiVersion}/dual")]
         [HttpGet("/rest/dual")]

@@ -56,6 +56,7 @@ public sealed class RazorPageTests
     [Theory]
     [InlineData("/news/1", "GET /news", "GET /news/x?handler=none", "news-1", "GET /news?handler=feed", "feed-2")]
     [InlineData("/news/2", "GET /news?handler=FEED", "HEAD /news/x?handler=feed", "feed-2", "GET /news/x", "news-1")]
+    [InlineData("/blog/1", "GET /blog", "GET /blog/x", "blog-1", "GET /blog/0", "blog-0")]
     [InlineData("/news/0", "POST /news", "POST /news/x", "post-0", "GET /news", "news-1")]
     public async Task Default_OfThePagesHandlerThatRuns_IsCounted(
         string path, string first, string second, string handler, string ofOther, string other)

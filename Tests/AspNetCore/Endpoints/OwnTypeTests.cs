@@ -1,0 +1,105 @@
+using Microsoft.AspNetCore.Builder;
+using Throttle.Core.Rules;
+using static Throttle.Tests.AspNetCore.Endpoints.SiteApp;
+
+namespace Throttle.Tests.AspNetCore.Endpoints;
+
+/// <summary>Texts that an application's own type reads as one value have one key.</summary>
+public sealed class OwnTypeTests
+{
+    [Theory]
+    [InlineData("/Catalog/Shirt", "Small", "s", "petite", "Large")]
+    [InlineData("/shirts", "Small", "s", "petite", "Large")]
+    [InlineData("/Catalog/Ticket", "T-7", "007", "tt-7", "T-8")]
+    [InlineData("/tickets", "T-7", "007", "tt-7", "T-8")]
+    [InlineData("/versions", "1.2", "01.2", "1.002", "1.2.0")]
+    public async Task Texts_OfOneValue_AreOneKey(string path, string plain, string second, string third, string other)
+    {
+        Rule[] rules = [Twice("path", "/**", "path"), Twice("path", $"{path}/{{id}}", "id"), Twice("path", $"{path}/{plain}")];
+        foreach (var rule in rules)
+        {
+            await using var app = await StartAsync(rule, Map);
+
+            var statuses = await app.AskAsync($"{path}/{second}", $"{path}/{plain}", $"{path}/{third}", $"{path}/{other}");
+
+            Assert.Equal("200 200 429 200", statuses);
+            app.AssertLogged(null);
+        }
+    }
+
+    [Theory]
+    [InlineData("/secrets", "200")]
+    [InlineData("/faulty", "200")]
+    [InlineData("/tickets", "400")]
+    public async Task Texts_ThatTheTypeCannotWriteOrRead_KeepTheirKeys(string path, string status)
+    {
+        await using var app = await StartAsync(Twice("path", $"{path}/{{id}}", "id"), Map);
+
+        var statuses = await app.AskAsync($"{path}/a", $"{path}/b", $"{path}/c", $"{path}/a", $"{path}/a");
+
+        Assert.Equal($"{status} {status} {status} {status} 429", statuses);
+    }
+
+    [Fact]
+    public async Task Plan_InACaseThatTheTypeIgnores_Holds()
+    {
+        var plans = new Plans("id", [new("t-7", LimitBy.SlidingLog("one", 1, "1h").Limit)]);
+        await using var app = await StartAsync(Twice("path", "/tickets/{id}", "id") with { Plans = plans }, Map);
+
+        Assert.Equal("200 429 429", await app.AskAsync("/tickets/T-7", "/tickets/T-7", "/tickets/7"));
+        Assert.Equal("200 200 429", await app.StatusesAsync(3, "/tickets/8"));
+    }
+
+    [Fact]
+    public async Task Wildcard_ThatTheTypeWouldRespell_DrawsNoWarning()
+    {
+        await using var app = await StartAsync(Twice("path", "/slugs/{id}", "id"), Map);
+
+        Assert.Equal("200 200 429", await app.AskAsync("/slugs/ab", "/slugs/a-b", "/slugs/a--b"));
+        app.AssertLogged(null);
+    }
+
+    private static void Map(WebApplication app)
+    {
+        app.MapGet("/tickets/{id}", (TicketId id) => $"{id}");
+        app.MapGet("/versions/{id}", (Version id) => $"{id}");
+        app.MapGet("/secrets/{id}", (Secret id) => "in");
+        app.MapGet("/slugs/{id}", (Slug id) => "in");
+        app.MapGet("/faulty/{id}", (Faulty id) => "in");
+    }
+
+    private sealed record Secret(string Text)
+    {
+        public static bool TryParse(string text, out Secret secret)
+        {
+            secret = new(text);
+            return true;
+        }
+
+        public override string ToString() => "hidden";
+    }
+
+    private sealed record Slug(string Text) : IParsable<Slug>
+    {
+        static Slug IParsable<Slug>.Parse(string s, IFormatProvider? provider) => throw new NotSupportedException();
+
+        static bool IParsable<Slug>.TryParse(string? s, IFormatProvider? provider, out Slug result)
+        {
+            result = new(string.Concat((s ?? "").Where(char.IsLetter)));
+            return true;
+        }
+
+        public override string ToString() => Text;
+    }
+
+    private sealed record Faulty(string Text)
+    {
+        public static bool TryParse(string text, out Faulty faulty)
+        {
+            faulty = new(text);
+            return true;
+        }
+
+        public override string ToString() => throw new InvalidOperationException();
+    }
+}
