@@ -152,6 +152,9 @@ public sealed partial class RuleSet
     /// <summary>Returns the attributes from which a rule makes its key, cost and plan; see <see cref="RuleView"/>.</summary>
     internal Attributes AttributesFor(int index, in Attributes attributes) => ViewFor(index, attributes)?.Of(attributes) ?? attributes;
 
+    /// <summary>Returns the attributes that a rule reads, and that a name in braces can supply.</summary>
+    internal string[] ParametersOf(int index) => _views?[index]?.Parameters ?? [];
+
     /// <summary>Returns the attributes from which a present or former target of a rule makes its cost and plan.</summary>
     internal Attributes AttributesForTarget(int target, int head, in Attributes attributes)
     {

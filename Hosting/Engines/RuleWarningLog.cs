@@ -1,8 +1,10 @@
+using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Throttle.Core.Local;
 using Throttle.Core.Rules;
+using Throttle.Core.Rules.Matching;
 
 namespace Throttle.Hosting.Engines;
 
@@ -13,8 +15,10 @@ internal sealed partial class RuleWarningLog(IServiceProvider services) : IHoste
 
     private readonly Lock _checking = new();
     private readonly ILogger? _log = services.GetService<ILoggerFactory>()?.CreateLogger("Throttle.Rules");
+    private readonly ConcurrentDictionary<string, bool> _rulesWithGuids = [];
     private HashSet<RuleWarning> _known = [];
     private IRules? _rules;
+    private volatile RuleSet? _set;
 
     /// <summary>Registers the service once.</summary>
     public static void AddTo(IServiceCollection services) => services.AddHostedService<RuleWarningLog>();
@@ -29,6 +33,7 @@ internal sealed partial class RuleWarningLog(IServiceProvider services) : IHoste
     public Task StopAsync(CancellationToken cancellationToken)
     {
         _rules?.Changed -= Check;
+        _rules?.Overrides.Changed -= CheckOverride;
         return Task.CompletedTask;
     }
 
@@ -40,6 +45,7 @@ internal sealed partial class RuleWarningLog(IServiceProvider services) : IHoste
             if (_rules is not null)
             {
                 _rules.Changed += Check;
+                _rules.Overrides.Changed += CheckOverride;
                 Check(_rules.Current);
             }
         }
@@ -71,6 +77,26 @@ internal sealed partial class RuleWarningLog(IServiceProvider services) : IHoste
                 LogMore(_log, added.Count - MostWarnings);
             }
         }
+
+        _set = set;
+        foreach (var value in _rules!.Overrides.All())
+        {
+            CheckOverride(value.Rule, value.Key, value);
+        }
+    }
+
+    /// <summary>A program that sets an override gets no answer with a warning.</summary>
+    private void CheckOverride(string bucketsId, string key, KeyOverride? value)
+    {
+        if (value is null || _set is not { } set || set.IndexOfBuckets(bucketsId) is not (>= 0 and var index))
+        {
+            return;
+        }
+
+        if (PathGuids.FindLowerKey(set, index, key) is not null && _rulesWithGuids.TryAdd(bucketsId, true))
+        {
+            LogGuid(_log!, set.Rules[index].Id);
+        }
     }
 
     [LoggerMessage(2, LogLevel.Warning, "{Warning}")]
@@ -78,4 +104,10 @@ internal sealed partial class RuleWarningLog(IServiceProvider services) : IHoste
 
     [LoggerMessage(3, LogLevel.Warning, "The rules have {Count} more warnings; 'throttle rules validate' lists all of them")]
     private static partial void LogMore(ILogger log, int count);
+
+    [LoggerMessage(
+        4,
+        LogLevel.Warning,
+        "An override of the rule '{Rule}' has a GUID with capitals. The middleware writes a typed GUID in lower case, so do the same")]
+    private static partial void LogGuid(ILogger log, string rule);
 }

@@ -74,7 +74,8 @@ function topUp({ rule, key, balance, plans }) {
     field('id', 'Purchase id, which counts only once', { value: newId() }), field('reason', 'Reason'),
   ], async (/** @type {Values} */ { permits, ...values }) => {
     const answer = await send('POST', `v1/buckets/${encodeURIComponent(rule.id)}/credit`, { key }, { ...values, permits: Number(permits) });
-    return `${answer.credited ? 'The permits are added.' : 'This purchase id was counted before, so nothing more was added.'} The balance is ${exact(answer.balance)}.`;
+    const outcome = answer.credited ? 'The permits are added.' : 'This purchase id was counted before, so nothing more was added.';
+    return `${outcome} The balance is ${exact(answer.balance)}.${answer.warning ? ` ${answer.warning}` : ''}`;
   });
 }
 

@@ -107,7 +107,12 @@ internal static partial class Bodies
     /// <param name="Limit">The most permits that the bucket can hold.</param>
     /// <param name="Remaining">The permits that the bucket holds now.</param>
     /// <param name="Balance">The same as remaining, but negative if the key is in debt.</param>
-    public sealed record CreditAnswer(string Rule, string Key, string Id, bool Credited, long Limit, long Remaining, long Balance);
+    public sealed record CreditAnswer(string Rule, string Key, string Id, bool Credited, long Limit, long Remaining, long Balance)
+    {
+        /// <summary>Why requests may not have this key, with the fix; missing if there is no such doubt.</summary>
+        [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+        public string? Warning { get; init; }
+    }
 
     /// <summary>The result of a debit.</summary>
     /// <param name="Rule">The rule's id.</param>

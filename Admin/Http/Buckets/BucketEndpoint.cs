@@ -9,6 +9,7 @@ using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Limiters;
 using Throttle.Core.Local;
 using Throttle.Core.Rules;
+using Throttle.Core.Rules.Matching;
 using Throttle.Server.Audit;
 
 namespace Throttle.Server.Http;
@@ -126,8 +127,12 @@ internal sealed class BucketEndpoint(IThrottle throttle, AdminBuckets admin, IRu
     {
         key = rules.Current.ConcealKey(rule, key ?? "");
         var (id, result) = await TransferAsync(context, rule, key, body.Value, isDebit: false).ConfigureAwait(false);
-        return TypedResults.Ok(new Bodies.CreditAnswer(
-            rule, key, id, result.Outcome == CreditOutcome.Added, result.Present.Limit, result.Present.Remaining, result.Balance));
+        var answer = new Bodies.CreditAnswer(
+            rule, key, id, result.Outcome == CreditOutcome.Added, result.Present.Limit, result.Present.Remaining, result.Balance);
+        var set = rules.Current;
+        var index = set.IndexOf(rule);
+        var warning = index < 0 ? null : PathGuids.Describe(set, index, set.Rules[index].NormalizeKey(key));
+        return TypedResults.Ok(answer with { Warning = warning });
     }
 
     /// <summary>Takes permits out of a prepaid bucket</summary>

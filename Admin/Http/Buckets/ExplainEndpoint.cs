@@ -4,6 +4,7 @@ using Throttle.Core;
 using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Engine;
 using Throttle.Core.Rules;
+using Throttle.Core.Rules.Matching;
 using Throttle.Core.Time;
 using Throttle.Core.Usage;
 
@@ -34,7 +35,9 @@ internal sealed class ExplainEndpoint(
         var now = options.Clock.GetUtcNow().UtcTicks;
         var view = await ViewAsync(found, name, plan, cancellationToken).ConfigureAwait(false);
         var holders = await FindHoldersAsync(id, name, Presumption.Of(view.Standing, now), cancellationToken).ConfigureAwait(false);
-        return TypedResults.Ok(BodyOf(found, name, view, holders, seen, now));
+        var body = BodyOf(found, name, view, holders, seen, now);
+        var hint = PathGuids.Describe(set, index, name);
+        return TypedResults.Ok(hint is null ? body : body with { Explanation = $"{body.Explanation} {hint}" });
     }
 
     private Bodies.Explained BodyOf(

@@ -32,7 +32,8 @@ internal static partial class Bodies
             }
 
             var rule = set.Rules[index];
-            return new(value, value.ObstacleIn(rule)) { Warning = DeadValues.OfOverride(rule, value.Key) };
+            var warning = DeadValues.OfOverride(rule, value.Key) ?? PathGuids.Describe(set, index, value.Key);
+            return new(value, value.ObstacleIn(rule)) { Warning = warning };
         }
     }
 

@@ -30,6 +30,31 @@ public sealed class RuleWarningTests
         Assert.Single(log.Lines, line => line.Contains("write '/café'", StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData("paths", "0F8FAD5B-D9CB-469F-A165-70867728950E", true)]
+    [InlineData("paths", "0f8fad5b-d9cb-469f-a165-70867728950e", false)]
+    [InlineData("paths", "ACME", false)]
+    [InlineData("lowered", "0F8FAD5B-D9CB-469F-A165-70867728950E", false)]
+    [InlineData("own", "0F8FAD5B-D9CB-469F-A165-70867728950E", false)]
+    public async Task Guid_WithCapitalsForANameInBraces_IsNamedInEachAnswer(string rule, string key, bool isNamed)
+    {
+        await using var node = await TestNode.StartAsync("""
+            version: 1
+            rules:
+              - { id: paths, match: { path: '/c/{id}' }, key: [id], limit: { algorithm: credits, max: 9 } }
+              - { id: lowered, match: { path: '/c/{id}' }, key: [id|lower], limit: { algorithm: credits, max: 9 } }
+              - { id: own, key: [id], limit: { algorithm: credits, max: 9 } }
+            """);
+
+        var credit = await node.AskAsync("""{"permits":1}""", $"/v1/buckets/{rule}/{key}/credit");
+        using var block = await node.SendAsync(HttpMethod.Put, $"/v1/overrides/{rule}/{key}", """{"limit":{"algorithm":"block"}}""");
+        var blocked = await block.EnsureSuccessStatusCode().Content.ReadAsStringAsync();
+        var explained = await node.Client.GetStringAsync($"/v1/explain?rule={rule}&key={key}");
+
+        Assert.Contains("\"balance\":1", credit.Body, StringComparison.Ordinal);
+        Assert.All([credit.Body, blocked, explained], body => Assert.Equal(isNamed, body.Contains("lower case", StringComparison.Ordinal)));
+    }
+
     [Fact]
     public async Task Override_ForAKeyThatNoRequestHas_IsSetWithAWarningThatCanBeSentBack()
     {
