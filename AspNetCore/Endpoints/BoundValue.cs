@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Globalization;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using Microsoft.AspNetCore.Mvc.ModelBinding;
@@ -17,34 +16,27 @@ internal sealed record BoundValue(
 {
     public bool MayReadRoute => Source is null || Source == BindingSource.Path;
 
-    public bool MayHaveDefault => Member is PropertyInfo || FindDeclared() is not null;
-
-    /// <summary>Returns the value that MVC leaves if a request has none, or null. For a property, it creates an instance.</summary>
-    public string? FindDefault(IServiceProvider services)
+    /// <summary>Whether the value has a default that <see cref="FindDefault"/> cannot tell.</summary>
+    public bool HasUnknownDefault => Initial switch
     {
-        if (Member is not PropertyInfo property || !InitialValue.TryRead(property, isOfModel: Owner is not null, services, out var initial))
-        {
-            return FindDeclared();
-        }
+        { IsComputed: true } => true,
+        { Value: null or "" } => false,
+        { Value: var value } => RouteValueForms.FindText(value) is null,
+    };
 
-        return TextOf(initial);
-    }
+    private InitialValue Initial =>
+        RuntimeFeature.IsDynamicCodeSupported && Member is PropertyInfo property ? InitialValue.Of(property) : default;
 
-    /// <summary>The text of a type without a form is the application's code, and need not be a value of a path.</summary>
-    private static string? TextOf(object? value)
-    {
-        var hasText = value is string { Length: > 0 } or char || (value is not null && RouteValueForms.HasForm(value.GetType()));
-        return hasText ? Convert.ToString(value, CultureInfo.InvariantCulture) : null;
-    }
-
+    /// <summary>Returns the value that MVC leaves if a request has none, or null. An unknown one counts as the zero of its type.</summary>
     [UnconditionalSuppressMessage("Trimming", "IL2072", Justification = "The default of a value type needs no constructor.")]
-    private string? FindDeclared()
+    public string? FindDefault()
     {
-        if (Member is ParameterInfo { HasDefaultValue: true, DefaultValue: { } declared })
+        var declared = Member is ParameterInfo { HasDefaultValue: true } parameter ? parameter.DefaultValue : Initial.Value;
+        if (declared is null && RouteValueForms.HasForm(Type))
         {
-            return TextOf(declared);
+            declared = RuntimeHelpers.GetUninitializedObject(Type);
         }
 
-        return RouteValueForms.HasForm(Type) ? TextOf(RuntimeHelpers.GetUninitializedObject(Type)) : null;
+        return RouteValueForms.FindText(declared);
     }
 }

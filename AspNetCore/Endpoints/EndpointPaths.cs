@@ -21,9 +21,16 @@ internal static class EndpointPaths
         while (segments is [.., { Parts: [RoutePatternParameterPart last] }] && MayBeMissing(last, form))
         {
             segments.RemoveAt(segments.Count - 1);
-            yield return Of(endpoint, form, segments);
+            var shorter = Of(endpoint, form, segments);
+
+            // The handler then has a value that no alias shows, so a rule for that value must name this path, too.
+            yield return HasUnknownDefault(endpoint, last) ? shorter with { Values = shorter.Values + 1 } : shorter;
         }
     }
+
+    private static bool HasUnknownDefault(RouteEndpoint endpoint, RoutePatternParameterPart parameter) =>
+        parameter.IsOptional
+        && HandlerParameters.AllOf(endpoint, parameter.Name).FirstOrDefault() is { MayReadRoute: true, HasUnknownDefault: true };
 
     private static bool MayBeMissing(RoutePatternParameterPart parameter, EndpointForm form) =>
         form.FixedValueOf(parameter.Name) is { } value

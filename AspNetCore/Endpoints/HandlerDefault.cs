@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Reflection;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc.RazorPages;
@@ -7,35 +6,30 @@ namespace Throttle.AspNetCore.Endpoints;
 
 /// <summary>The value that a handler gets if a request gives it none. Each handler of a page may have its own.</summary>
 /// <param name="page">The page; null if the endpoint has one handler.</param>
-/// <param name="bound">The parameters and properties that take the value.</param>
-internal sealed class HandlerDefault(CompiledPageActionDescriptor? page, List<BoundValue> bound)
+/// <param name="defaults">The default of each parameter with its method, and that of a page's property with null.</param>
+internal sealed class HandlerDefault(CompiledPageActionDescriptor? page, List<(MemberInfo? Method, string? Text)> defaults)
 {
-    private readonly ConcurrentDictionary<int, string?> _texts = [];
-
     /// <summary>Returns that of a route value; null if it is null for every handler.</summary>
     public static HandlerDefault? Of(Endpoint endpoint, string name)
     {
-        var bound = HandlerParameters.AllOf(endpoint, name).Where(value => value.MayReadRoute).ToList();
-        var page = endpoint.Metadata.GetMetadata<CompiledPageActionDescriptor>();
-        return bound.Exists(value => value.MayHaveDefault) ? new(page, bound) : null;
+        var bound = HandlerParameters.AllOf(endpoint, name).Where(value => value.MayReadRoute);
+        var defaults = bound.Select(value => (MethodOf(value), Text: value.FindDefault())).ToList();
+        var hasText = defaults.Exists(one => !string.IsNullOrEmpty(one.Text));
+        return hasText ? new(endpoint.Metadata.GetMetadata<CompiledPageActionDescriptor>(), defaults) : null;
     }
 
     /// <summary>Returns it as a text; null if the request's handler gets null.</summary>
-    public string? FindFor(HttpRequest request) => _texts.GetOrAdd(
-        PlaceFor(request),
-        static (place, asked) => asked.Bound[place].FindDefault(asked.Context.RequestServices),
-        (Bound: bound, Context: request.HttpContext));
-
-    private static MemberInfo? MethodOf(BoundValue value) => ((value.Owner ?? value).Member as ParameterInfo)?.Member;
-
-    private int PlaceFor(HttpRequest request)
+    public string? FindFor(HttpRequest request)
     {
-        if (page is null || bound.Count == 1)
+        if (page is null || defaults.Count == 1)
         {
-            return 0;
+            return defaults[0].Text;
         }
 
         var running = PageHandlers.FindRunning(page, request)?.MethodInfo;
-        return Math.Max(0, bound.FindIndex(value => MethodOf(value) == running));
+        var place = defaults.FindIndex(one => one.Method == running);
+        return defaults[Math.Max(place, 0)].Text;
     }
+
+    private static MemberInfo? MethodOf(BoundValue value) => ((value.Owner ?? value).Member as ParameterInfo)?.Member;
 }

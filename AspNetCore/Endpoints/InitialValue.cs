@@ -1,58 +1,110 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
 using System.Reflection;
-using Microsoft.Extensions.DependencyInjection;
+using System.Reflection.Emit;
 
 namespace Throttle.AspNetCore.Endpoints;
 
-/// <summary>Reads the value that a property of a model, a controller or a page has before MVC binds it.</summary>
-/// <remarks>Only an instance shows the result of an initializer. It gets its own scope, so that no request sees its services.</remarks>
-internal static class InitialValue
+/// <summary>The value that a property of a model, a controller or a page has before MVC binds it.</summary>
+/// <remarks>
+/// It is read from the IL of the constructors. Running one would have side effects, and its result could be that of one user or one day.
+/// </remarks>
+/// <param name="IsComputed">Whether only the application's code knows the value.</param>
+/// <param name="Value">The constant; null if there is none.</param>
+internal readonly record struct InitialValue(bool IsComputed, object? Value)
 {
-    /// <summary>Returns false if the constructor or the property fails.</summary>
-    public static bool TryRead(PropertyInfo property, bool isOfModel, IServiceProvider services, out object? value)
+    private static readonly InitialValue Computed = new(IsComputed: true, Value: null);
+
+    // A debug build returns a field through a local variable.
+    private static readonly OpCode[] OfPlainGetter =
+        [OpCodes.Ldarg_0, OpCodes.Ldfld, OpCodes.Stloc_0, OpCodes.Br_S, OpCodes.Ldloc_0, OpCodes.Ret];
+
+    public static InitialValue Of(PropertyInfo property)
     {
-        var scope = services.CreateAsyncScope();
-        object? instance = null;
         try
         {
-            instance = isOfModel ? CreateModel(property.ReflectedType!) : CreateHandler(property.ReflectedType!, scope.ServiceProvider);
-            value = property.GetValue(instance);
-            return true;
+            return FindField(property) is { } field ? Read(property, field) : Computed;
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
-            value = null;
-            return false;
-        }
-        finally
-        {
-            _ = DisposeAsync(instance, scope);
+            // A static constructor has failed, or an assembly is missing.
+            return Computed;
         }
     }
 
-    /// <summary>MVC passes a record the values of the request, which may all be missing.</summary>
-    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "MVC calls this constructor, and cannot be trimmed.")]
-    private static object? CreateModel(Type type)
+    private static MemberInfo? FindField(PropertyInfo property)
     {
-        var constructor = type.GetConstructors().MinBy(one => one.GetParameters().Length);
-        return constructor?.Invoke(new object?[constructor.GetParameters().Length]);
+        var getter = property.GetMethod is { } method ? Instruction.AllOf(method) : [];
+        var loads = getter.FindAll(one => one.Code == OpCodes.Ldfld);
+        return loads is [var only] && getter.TrueForAll(one => OfPlainGetter.Contains(one.Code)) ? only.Member : null;
     }
 
-    [UnconditionalSuppressMessage("Trimming", "IL2067", Justification = "MVC calls this constructor, and cannot be trimmed.")]
-    private static object CreateHandler(Type type, IServiceProvider services) => ActivatorUtilities.CreateInstance(services, type);
-
-    private static async Task DisposeAsync(object? instance, AsyncServiceScope scope)
+    private static InitialValue Read(PropertyInfo property, MemberInfo field)
     {
-        await using (scope.ConfigureAwait(false))
+        var stored =
+            from constructor in ConstructorsOf(property.ReflectedType)
+            let body = Instruction.AllOf(constructor)
+            from place in Enumerable.Range(0, body.Count)
+            where Sets(body[place], property, field)
+            select ValueAt(body, place, property.PropertyType);
+        return stored.Distinct().ToList() switch
         {
-            if (instance is IAsyncDisposable disposable)
-            {
-                await disposable.DisposeAsync().ConfigureAwait(false);
-            }
-            else
-            {
-                (instance as IDisposable)?.Dispose();
-            }
+            [] => default,
+            [var only] => only,
+            _ => Computed,
+        };
+    }
+
+    /// <summary>MVC calls no constructor that copies a record.</summary>
+    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "MVC calls these constructors, and cannot be trimmed.")]
+    private static IEnumerable<ConstructorInfo> ConstructorsOf(Type? type)
+    {
+        var own = type?.GetConstructors(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
+            .Where(constructor => constructor.GetParameters() is not [var only] || only.ParameterType != type);
+        return own?.Concat(ConstructorsOf(type!.BaseType)) ?? [];
+    }
+
+    private static bool Sets(Instruction instruction, PropertyInfo property, MemberInfo field)
+    {
+        var target = instruction.Code == OpCodes.Stfld ? field : property.SetMethod;
+        return target is not null && instruction.Member?.HasSameMetadataDefinitionAs(target) == true;
+    }
+
+    private static InitialValue ValueAt(List<Instruction> body, int place, Type type)
+    {
+        var before = body[..place];
+        if (before.Exists(one => one.MaySkip(body[place])))
+        {
+            return Computed;
         }
+
+        var load = before.FindLastIndex(one => !OnlyConverts(one));
+        if (load < 1 || before[load - 1].Code != OpCodes.Ldarg_0 || !before[load].TryGetConstant(out var value))
+        {
+            return Computed;
+        }
+
+        return new(IsComputed: false, ConvertTo(Nullable.GetUnderlyingType(type) ?? type, value));
+    }
+
+    private static bool OnlyConverts(Instruction instruction)
+    {
+        if (instruction.Code != OpCodes.Newobj)
+        {
+            return instruction.Code == OpCodes.Conv_I8;
+        }
+
+        var type = instruction.Member!.DeclaringType!;
+        return type == typeof(decimal) || Nullable.GetUnderlyingType(type) is not null;
+    }
+
+    private static object? ConvertTo(Type type, object? value)
+    {
+        if (value is null || type.IsInstanceOfType(value))
+        {
+            return value;
+        }
+
+        return type.IsEnum ? Enum.ToObject(type, value) : Convert.ChangeType(value, type, CultureInfo.InvariantCulture);
     }
 }

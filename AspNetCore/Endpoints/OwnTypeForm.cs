@@ -10,7 +10,9 @@ namespace Throttle.AspNetCore.Endpoints;
 
 /// <summary>Gives a route value one spelling by the code of its type, as for a strongly typed id.</summary>
 /// <param name="read">Reads a text as the handler will; null if it is invalid.</param>
-internal sealed class OwnTypeForm(Func<string, object?> read)
+/// <param name="writers">Each writes a value. The first text that is read back as that value counts.</param>
+/// <param name="fields">The fields of the type.</param>
+internal sealed class OwnTypeForm(Func<string, object?> read, List<Func<object, string?>> writers, FieldInfo[] fields)
 {
     private const int MostLength = 1_000;
 
@@ -25,30 +27,76 @@ internal sealed class OwnTypeForm(Func<string, object?> read)
 
         // MVC prefers a converter, and minimal APIs use none.
         var type = Nullable.GetUnderlyingType(bound) ?? bound;
-        var read = endpoint.Metadata.GetMetadata<ActionDescriptor>() is null ? null : FindConverter(type);
-        read ??= FindParser(type);
-        return read is null ? null : new(read);
+        var converter = endpoint.Metadata.GetMetadata<ActionDescriptor>() is null ? null : FindConverter(type);
+        var read = converter is null ? FindParser(type) : converter.ConvertFromInvariantString;
+        var fields = FieldsOf(type);
+        return read is null ? null : new(read, [.. WritersOf(type, converter, fields)], fields);
     }
 
-    /// <summary>Returns the text that the value writes, if that is a segment with the same value; otherwise the given text.</summary>
+    /// <summary>Returns the one text of the value; the given text if no segment is known to have that value.</summary>
     public string Spell(string text)
+    {
+        if (Try(read, text) is not { } value)
+        {
+            return text;
+        }
+
+        foreach (var write in writers)
+        {
+            var own = Try(write, value);
+            if (own == text || (IsSegment(own) && (value is Enum || IsSame(value, Try(read, own)))))
+            {
+                return own;
+            }
+        }
+
+        return text;
+    }
+
+    /// <summary>A converter reports an invalid text by an exception. No fault of a type may fail the limit.</summary>
+    private static TResult? Try<T, TResult>(Func<T, TResult?> code, T argument)
     {
         try
         {
-            var value = read(text);
-            var own = Convert.ToString(value, CultureInfo.InvariantCulture);
-            if (own == text || !IsSegment(own))
-            {
-                return text;
-            }
-
-            return value is Enum || Equals(value, read(own)) ? own : text;
+            return code(argument);
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
-            // A converter reports an invalid text in this way.
-            return text;
+            return default;
         }
+    }
+
+    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "The type's parser sets these fields, so they are kept.")]
+    private static FieldInfo[] FieldsOf(Type? type)
+    {
+        const BindingFlags Own = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
+        return type is null ? [] : [.. type.GetFields(Own), .. FieldsOf(type.BaseType)];
+    }
+
+    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "An override of ToString is kept.")]
+    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "MVC uses this converter, and cannot be trimmed.")]
+    private static IEnumerable<Func<object, string?>> WritersOf(Type type, TypeConverter? converter, FieldInfo[] fields)
+    {
+        // The text of a record, or the name of a type, would only make its converter throw.
+        var toString = type.GetMethod(nameof(ToString), Type.EmptyTypes);
+        var isInherited = toString?.DeclaringType == typeof(object) || toString?.DeclaringType == typeof(ValueType);
+        if (!isInherited && toString?.IsDefined(typeof(CompilerGeneratedAttribute)) == false)
+        {
+            yield return value => Convert.ToString(value, CultureInfo.InvariantCulture);
+        }
+
+        if (converter?.GetType().GetMethods().Any(IsOwnConvertTo) == true)
+        {
+            yield return converter.ConvertToInvariantString;
+        }
+
+        foreach (var field in fields.Where(field => field.FieldType != typeof(bool)))
+        {
+            yield return value => RouteValueForms.FindText(field.GetValue(value));
+        }
+
+        static bool IsOwnConvertTo(MethodInfo method) =>
+            method.Name == nameof(TypeConverter.ConvertTo) && method.DeclaringType != typeof(TypeConverter);
     }
 
     private static bool IsSegment([NotNullWhen(true)] string? text) =>
@@ -56,11 +104,11 @@ internal sealed class OwnTypeForm(Func<string, object?> read)
 
     [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "MVC uses this converter, and cannot be trimmed.")]
     [UnconditionalSuppressMessage("Trimming", "IL2067", Justification = "MVC uses this converter, and cannot be trimmed.")]
-    private static Func<string, object?>? FindConverter(Type type)
+    private static TypeConverter? FindConverter(Type type)
     {
         var converter = TypeDescriptor.GetConverter(type);
         var isOwn = converter.CanConvertFrom(typeof(string)) && converter.GetType() != typeof(EnumConverter);
-        return isOwn ? converter.ConvertFromInvariantString : null;
+        return isOwn ? converter : null;
     }
 
     [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "The endpoint calls this method, so it is kept.")]
@@ -84,4 +132,15 @@ internal sealed class OwnTypeForm(Func<string, object?> read)
 
     private static object? Parse(MethodInfo tryParse, object?[] arguments) =>
         tryParse.Invoke(null, arguments) is true ? arguments[^1] : null;
+
+    /// <summary>A class may have no equality of its own.</summary>
+    private bool IsSame(object value, object? other)
+    {
+        if (other?.GetType() != value.GetType())
+        {
+            return false;
+        }
+
+        return Try(value.Equals, other) || Array.TrueForAll(fields, field => Equals(field.GetValue(value), field.GetValue(other)));
+    }
 }

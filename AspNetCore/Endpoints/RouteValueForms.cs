@@ -28,6 +28,18 @@ internal static class RouteValueForms
     /// <summary>Whether a type has a form. These are value types that cannot be null.</summary>
     public static bool HasForm(Type type) => Of(type) is not null;
 
+    /// <summary>Returns the one spelling of a value; null for an empty text, and for a type without a form.</summary>
+    public static string? FindText(object? value)
+    {
+        if (value is string or char)
+        {
+            return value is "" ? null : $"{value}";
+        }
+
+        var form = value is null ? null : Of(value.GetType());
+        return form?.Invoke(Convert.ToString(value, Invariant)!);
+    }
+
     /// <summary>Whether the values of a parameter are names in any case.</summary>
     public static bool HasNames(RoutePatternParameterPart parameter, Type? bound) =>
         TypesOf(parameter, bound).Any(type => type.IsEnum || type == typeof(bool));

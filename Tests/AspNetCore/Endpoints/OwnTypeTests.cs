@@ -12,6 +12,8 @@ public sealed class OwnTypeTests
     [InlineData("/shirts", "Small", "s", "petite", "Large")]
     [InlineData("/Catalog/Ticket", "T-7", "007", "tt-7", "T-8")]
     [InlineData("/tickets", "T-7", "007", "tt-7", "T-8")]
+    [InlineData("/records", "7", "007", "+7", "8")]
+    [InlineData("/classes", "2027-01-02", "2027-1-2", "01-02-2027", "2027-01-03")]
     [InlineData("/versions", "1.2", "01.2", "1.002", "1.2.0")]
     public async Task Texts_OfOneValue_AreOneKey(string path, string plain, string second, string third, string other)
     {
@@ -63,9 +65,33 @@ public sealed class OwnTypeTests
     {
         app.MapGet("/tickets/{id}", (TicketId id) => $"{id}");
         app.MapGet("/versions/{id}", (Version id) => $"{id}");
+        app.MapGet("/records/{id}", (OrderId id) => "in");
+        app.MapGet("/classes/{id}", (Day id) => "in");
         app.MapGet("/secrets/{id}", (Secret id) => "in");
         app.MapGet("/slugs/{id}", (Slug id) => "in");
         app.MapGet("/faulty/{id}", (Faulty id) => "in");
+    }
+
+    private readonly record struct OrderId(int Value)
+    {
+        public static bool TryParse(string text, out OrderId id)
+        {
+            var isNumber = int.TryParse(text, out var number);
+            id = new(number);
+            return isNumber;
+        }
+    }
+
+    private sealed class Day(DateOnly date)
+    {
+        public static bool TryParse(string text, IFormatProvider provider, out Day day)
+        {
+            var isDate = DateOnly.TryParse(text, provider, out var date);
+            day = new(date);
+            return isDate;
+        }
+
+        public override string ToString() => $"{date}";
     }
 
     private sealed record Secret(string Text)

@@ -246,6 +246,18 @@ public sealed class RouteValueTests
         }
     }
 
+    [Theory]
+    [InlineData("/profile/{id}", "200 200 200", "but not '/profile'")]
+    [InlineData("/profile/Production", "200 200 200", "but not '/profile'")]
+    [InlineData("/profile/{id} /profile", "200 200 429", null)]
+    public async Task Default_ThatTheApplicationComputes_IsNamedAndNeverGuessed(string patterns, string statuses, string? warning)
+    {
+        await using var app = await StartAsync(Twice("path", "") with { Match = [new("path", [.. patterns.Split(' ')])] });
+
+        Assert.Equal(statuses, await app.StatusesAsync(3, "/profile"));
+        app.AssertLogged(warning);
+    }
+
     [Fact]
     public async Task Plan_ForAValueBesideTheTextOfARoute_KeepsItsCase()
     {

@@ -66,12 +66,21 @@ public static class Site
         public string Coded([ModelBinder<InvalidValueTests.LengthBinder>] int id) => $"{id}";
     }
 
-    public sealed class ArchiveController(IWebHostEnvironment environment) : Controller
+    public sealed class ArchiveController : Controller
     {
         [FromRoute]
-        public string? Id { get; set; } = environment.EnvironmentName.Length > 0 ? "all" : null;
+        public string? Id { get; set; } = "all";
 
         public string Tag() => $"{Id}";
+    }
+
+    public sealed class ProfileController(IWebHostEnvironment environment) : Controller
+    {
+        [FromRoute]
+        public string? Id { get; set; } = environment.EnvironmentName;
+
+        [HttpGet("/profile/{id?}")]
+        public string Show() => $"{Id}";
     }
 
     [ApiController]
