@@ -344,13 +344,14 @@ internal sealed class NodeClient : IDisposable
     /// <param name="body">The fields of the request. Those that are null are left out, because an older server refuses fields that it does not know.</param>
     /// <param name="cancellationToken">Gives up; the balance may have changed.</param>
     /// <returns>Whether this call changed the balance, and what the bucket holds.</returns>
-    public async Task<(bool IsNew, long Balance, long Limit)> TransferAsync(
+    public async Task<(bool IsNew, long Balance, long Limit, string? Warning)> TransferAsync(
         string action, string rule, string key, (string Name, object? Value)[] body, CancellationToken cancellationToken)
     {
         var path = $"v1/buckets/{Uri.EscapeDataString(rule)}/{action}{(key.Length > 0 ? $"?key={Uri.EscapeDataString(key)}" : "")}";
         var said = await PostAsync(path, body.Where(field => field.Value is not null).ToDictionary(StringComparer.Ordinal), $"{action}ed", cancellationToken).ConfigureAwait(false);
         var balance = said.TryGetProperty("balance", out var signed) ? signed : said.GetProperty("remaining");
-        return (said.GetProperty($"{action}ed").GetBoolean(), balance.GetInt64(), said.GetProperty("limit").GetInt64());
+        var warning = said.TryGetProperty("warning", out var text) ? text.GetString() : null;
+        return (said.GetProperty($"{action}ed").GetBoolean(), balance.GetInt64(), said.GetProperty("limit").GetInt64(), warning);
     }
 
     /// <inheritdoc/>

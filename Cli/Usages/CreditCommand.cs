@@ -29,6 +29,11 @@ internal static class CreditCommand
             {
                 var answer = await node.TransferAsync(name, result.GetRequiredValue(rule), result.GetRequiredValue(key), body, cancellationToken).ConfigureAwait(false);
                 terminal.Output.WriteLine(Describe(isDebit, amount, Tables.Printable(given), answer));
+                if (answer.Warning is { } warning)
+                {
+                    terminal.Error.WriteLine($"warning: {Tables.Printable(warning)}");
+                }
+
                 return ExitCodes.Success;
             }
             catch (CliException e) when (e.IsOutcomeUnknown)
@@ -39,7 +44,7 @@ internal static class CreditCommand
         return command;
     }
 
-    private static string Describe(bool isDebit, long amount, string id, (bool IsNew, long Balance, long Limit) answer)
+    private static string Describe(bool isDebit, long amount, string id, (bool IsNew, long Balance, long Limit, string? Warning) answer)
     {
         var state = answer.Balance < 0 ? $"the balance is -{-answer.Balance}" : $"{answer.Balance} of {answer.Limit} left";
         return (isDebit, answer.IsNew) switch

@@ -2,7 +2,6 @@ using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
-using Throttle.Core.Rules.Matching;
 using Throttle.Core.Time;
 
 namespace Throttle.Core.Engine;
@@ -132,7 +131,8 @@ public sealed partial class ThrottleEngine : ILeaseAnswers
             return default;
         }
 
-        var obstacle = KeyPattern.ObstacleFor(rule, key) ?? await FindUsedCaseAsync(call, cancellationToken).ConfigureAwait(false);
+        var used = await PathGuids.FindUsedKeyAsync(this, call.Set, call.Index, key, cancellationToken).ConfigureAwait(false);
+        var obstacle = used is null ? KeyPattern.ObstacleFor(rule, key) : $"requests spell its GUID otherwise; use '{ShownText.Of(used)}'";
         if (obstacle is null)
         {
             return default;
@@ -142,28 +142,6 @@ public sealed partial class ThrottleEngine : ILeaseAnswers
         return standing.Value is { IsUsed: false }
             ? throw new ArgumentException($"Rule '{rule.Id}' has no key '{ShownText.Of(key)}': {obstacle}.", nameof(key))
             : standing;
-    }
-
-    /// <summary>Names the key that requests use in place of one of the <see cref="PathGuids"/>; null if they have used none.</summary>
-    private async ValueTask<string?> FindUsedCaseAsync(BucketCall call, CancellationToken cancellationToken)
-    {
-        var set = call.Set;
-        if (PathGuids.FindLowerKey(set, call.Index, call.Key) is not { } lower)
-        {
-            return null;
-        }
-
-        foreach (var index in Enumerable.Range(0, set.Rules.Length).Where(head => set.ChainOf(head).Contains(call.Index)))
-        {
-            var bucket = new BucketCall(set, index, lower, 0).By(null);
-            var standing = await _buckets.RunAsync(bucket, new StandingOp(), cancellationToken).ConfigureAwait(false);
-            if (standing.Value is { IsUsed: true })
-            {
-                return $"requests have its GUID in lower case; use '{ShownText.Of(lower)}'";
-            }
-        }
-
-        return null;
     }
 
     /// <summary>Reads a bucket's state under the current rules; null when there is no such rule.</summary>

@@ -2,9 +2,9 @@ using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Throttle.Core.Engine;
 using Throttle.Core.Local;
 using Throttle.Core.Rules;
-using Throttle.Core.Rules.Matching;
 
 namespace Throttle.Hosting.Engines;
 

@@ -29,6 +29,22 @@ public sealed class CreditTests : IDisposable
     }
 
     [Fact]
+    public async Task Credit_ForAGuidWithCapitals_WarnsWithTheKeyOfRequests()
+    {
+        await using var node = await TestNode.StartAsync(_folder.Write("rules.yaml", """
+            version: 1
+            rules:
+              - { id: prepaid, match: { path: '/c/{id}' }, key: id, limit: { algorithm: credits, max: 100 } }
+            """));
+
+        const string key = "0F8FAD5B-D9CB-469F-A165-70867728950E";
+        var run = await CommandRun.RunAsync(["credit", "prepaid", key, "1", "--server", node.Addresses[0]]);
+
+        Assert.Equal(0, run.ExitCode);
+        Assert.Contains("use '0f8fad5b-d9cb-469f-a165-70867728950e'", run.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Debit_UnderAPlanWithDebt_TakesOnceAndShowsTheBalance()
     {
         await using var node = await TestNode.StartAsync(_folder.Write("rules.yaml", """

@@ -6,10 +6,10 @@ using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Throttle.Core;
 using Throttle.Core.Buckets.Ops;
+using Throttle.Core.Engine;
 using Throttle.Core.Limiters;
 using Throttle.Core.Local;
 using Throttle.Core.Rules;
-using Throttle.Core.Rules.Matching;
 using Throttle.Server.Audit;
 
 namespace Throttle.Server.Http;
@@ -131,8 +131,8 @@ internal sealed class BucketEndpoint(IThrottle throttle, AdminBuckets admin, IRu
             rule, key, id, result.Outcome == CreditOutcome.Added, result.Present.Limit, result.Present.Remaining, result.Balance);
         var set = rules.Current;
         var index = set.IndexOf(rule);
-        var warning = index < 0 ? null : PathGuids.Describe(set, index, set.Rules[index].NormalizeKey(key));
-        return TypedResults.Ok(answer with { Warning = warning });
+        var lower = index < 0 ? null : PathGuids.FindLowerKey(set, index, set.Rules[index].NormalizeKey(key));
+        return TypedResults.Ok(answer with { Warning = PathGuids.WarningFor(lower) });
     }
 
     /// <summary>Takes permits out of a prepaid bucket</summary>

@@ -4,7 +4,6 @@ using Throttle.Core;
 using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Engine;
 using Throttle.Core.Rules;
-using Throttle.Core.Rules.Matching;
 using Throttle.Core.Time;
 using Throttle.Core.Usage;
 
@@ -36,7 +35,7 @@ internal sealed class ExplainEndpoint(
         var view = await ViewAsync(found, name, plan, cancellationToken).ConfigureAwait(false);
         var holders = await FindHoldersAsync(id, name, Presumption.Of(view.Standing, now), cancellationToken).ConfigureAwait(false);
         var body = BodyOf(found, name, view, holders, seen, now);
-        var hint = PathGuids.Describe(set, index, name);
+        var hint = await PathGuids.FindWarningAsync(throttle, set, index, name, cancellationToken).ConfigureAwait(false);
         return TypedResults.Ok(hint is null ? body : body with { Explanation = $"{body.Explanation} {hint}" });
     }
 

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Throttle.Core.Engine;
 using Throttle.Core.Rules;
 using Throttle.Core.Rules.Matching;
 
@@ -32,7 +33,7 @@ internal static partial class Bodies
             }
 
             var rule = set.Rules[index];
-            var warning = DeadValues.OfOverride(rule, value.Key) ?? PathGuids.Describe(set, index, value.Key);
+            var warning = DeadValues.OfOverride(rule, value.Key) ?? PathGuids.WarningFor(PathGuids.FindLowerKey(set, index, value.Key));
             return new(value, value.ObstacleIn(rule)) { Warning = warning };
         }
     }

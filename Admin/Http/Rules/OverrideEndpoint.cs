@@ -3,12 +3,14 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
+using Throttle.Core;
+using Throttle.Core.Engine;
 using Throttle.Core.Rules;
 
 namespace Throttle.Server.Http;
 
 /// <summary><c>/v1/overrides</c>: lists, shows, sets and removes the limits of single keys.</summary>
-internal sealed class OverrideEndpoint(IRules rules, ThrottleApiOptions options)
+internal sealed class OverrideEndpoint(IThrottle throttle, IRules rules, ThrottleApiOptions options)
 {
     private const int DefaultPage = 100;
     private const int MaxPage = 1_000;
@@ -102,7 +104,10 @@ internal sealed class OverrideEndpoint(IRules rules, ThrottleApiOptions options)
             throw BucketPath.NoSuchRule(rule);
         }
 
-        return TypedResults.Ok(Bodies.Override.Under(set, value));
+        var body = Bodies.Override.Under(set, value);
+        var warning = body.Warning;
+        warning ??= await PathGuids.FindWarningAsync(throttle, set, index, value.Key, context.RequestAborted).ConfigureAwait(false);
+        return TypedResults.Ok(body with { Warning = warning });
     }
 
     /// <summary>Removes the override of a key or of a pattern</summary>

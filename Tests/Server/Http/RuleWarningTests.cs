@@ -33,6 +33,7 @@ public sealed class RuleWarningTests
     [Theory]
     [InlineData("paths", "0F8FAD5B-D9CB-469F-A165-70867728950E", true)]
     [InlineData("paths", "0f8fad5b-d9cb-469f-a165-70867728950e", false)]
+    [InlineData("paths", "0f8fad5bd9cb469fa16570867728950e", false)]
     [InlineData("paths", "ACME", false)]
     [InlineData("lowered", "0F8FAD5B-D9CB-469F-A165-70867728950E", false)]
     [InlineData("own", "0F8FAD5B-D9CB-469F-A165-70867728950E", false)]
@@ -53,6 +54,27 @@ public sealed class RuleWarningTests
 
         Assert.Contains("\"balance\":1", credit.Body, StringComparison.Ordinal);
         Assert.All([credit.Body, blocked, explained], body => Assert.Equal(isNamed, body.Contains("lower case", StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public async Task Guid_WithoutDashesWhileRequestsUseThem_IsNamed()
+    {
+        const string used = "0f8fad5b-d9cb-469f-a165-70867728950e";
+        const string named = "0f8fad5bd9cb469fa16570867728950e";
+        await using var node = await TestNode.StartAsync("""
+            version: 1
+            rules:
+              - { id: paths, match: { path: '/c/{id}' }, key: [id], limit: { algorithm: credits, max: 9 } }
+            """);
+        await node.AskAsync("""{"permits":1}""", $"/v1/buckets/paths/{used}/credit");
+
+        var credit = await node.AskAsync("""{"permits":1}""", $"/v1/buckets/paths/{named}/credit");
+        using var block = await node.SendAsync(HttpMethod.Put, $"/v1/overrides/paths/{named}", """{"limit":{"algorithm":"block"}}""");
+        var blocked = await block.EnsureSuccessStatusCode().Content.ReadAsStringAsync();
+        var explained = await node.Client.GetStringAsync($"/v1/explain?rule=paths&key={named}");
+
+        Assert.DoesNotContain("credited", credit.Body, StringComparison.Ordinal);
+        Assert.All([credit.Body, blocked, explained], body => Assert.Contains(used, body, StringComparison.Ordinal));
     }
 
     [Fact]
