@@ -1,3 +1,4 @@
+using System.Globalization;
 using Microsoft.AspNetCore.Builder;
 using Throttle.Core.Rules;
 using static Throttle.Tests.AspNetCore.Endpoints.SiteApp;
@@ -76,7 +77,7 @@ public sealed class OwnTypeTests
     {
         public static bool TryParse(string text, out OrderId id)
         {
-            var isNumber = int.TryParse(text, out var number);
+            var isNumber = int.TryParse(text, CultureInfo.InvariantCulture, out var number);
             id = new(number);
             return isNumber;
         }
