@@ -27,11 +27,17 @@ internal sealed record BoundValue(
     private InitialValue Initial =>
         RuntimeFeature.IsDynamicCodeSupported && Member is PropertyInfo property ? InitialValue.Of(property) : default;
 
-    /// <summary>Returns the value that MVC leaves if a request has none, or null. An unknown one counts as the zero of its type.</summary>
+    /// <summary>Returns the value that MVC leaves if a request has none; null if that is null or unknown.</summary>
     [UnconditionalSuppressMessage("Trimming", "IL2072", Justification = "The default of a value type needs no constructor.")]
     public string? FindDefault()
     {
-        var declared = Member is ParameterInfo { HasDefaultValue: true } parameter ? parameter.DefaultValue : Initial.Value;
+        var initial = Initial;
+        if (initial.IsComputed)
+        {
+            return null;
+        }
+
+        var declared = Member is ParameterInfo { HasDefaultValue: true } parameter ? parameter.DefaultValue : initial.Value;
         if (declared is null && RouteValueForms.HasForm(Type))
         {
             declared = RuntimeHelpers.GetUninitializedObject(Type);

@@ -42,11 +42,11 @@ internal readonly record struct InitialValue(bool IsComputed, object? Value)
     private static InitialValue Read(PropertyInfo property, MemberInfo field)
     {
         var stored =
-            from constructor in ConstructorsOf(property.ReflectedType)
-            let body = Instruction.AllOf(constructor)
+            from method in WithHelpers(ConstructorsOf(property.ReflectedType), property)
+            let body = Instruction.AllOf(method)
             from place in Enumerable.Range(0, body.Count)
             where Sets(body[place], property, field)
-            select ValueAt(body, place, property.PropertyType);
+            select method.IsConstructor ? ValueAt(body, place, property.PropertyType) : Computed;
         return stored.Distinct().ToList() switch
         {
             [] => default,
@@ -62,6 +62,20 @@ internal readonly record struct InitialValue(bool IsComputed, object? Value)
         var own = type?.GetConstructors(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
             .Where(constructor => constructor.GetParameters() is not [var only] || only.ParameterType != type);
         return own?.Concat(ConstructorsOf(type!.BaseType)) ?? [];
+    }
+
+    /// <summary>Adds the methods of the property's type that the constructors call, apart from its setter.</summary>
+    private static List<MethodBase> WithHelpers(IEnumerable<MethodBase> constructors, PropertyInfo property)
+    {
+        var all = constructors.ToList();
+        for (var i = 0; i < all.Count; i++)
+        {
+            var called = Instruction.AllOf(all[i]).Select(one => one.Member).OfType<MethodInfo>();
+            var own = called.Where(method => method.DeclaringType?.IsAssignableFrom(property.ReflectedType) == true);
+            all.AddRange([.. own.Where(method => property.SetMethod?.HasSameMetadataDefinitionAs(method) != true).Except(all)]);
+        }
+
+        return all;
     }
 
     private static bool Sets(Instruction instruction, PropertyInfo property, MemberInfo field)

@@ -116,6 +116,8 @@ internal sealed class RuleCoverage(ApplicationOutline outline)
     /// <summary>A rule with its test of the path or the route, and its condition on the method.</summary>
     private sealed record Comparison(Rule Rule, string Attribute, Predicate<string> IsMatch, CompiledCondition? OfMethod)
     {
+        private bool HasParameterInKey => RuleView.ParametersOf(Rule.Match).Intersect(Rule.Key.Select(part => part.Attribute)).Any();
+
         public string? FindPartial(IEnumerable<SpelledPath[]> handlers, Func<HandlerPath, HandlerPath, bool> mustCover)
         {
             Predicate<SpelledPath> isCovered = one => Array.Exists(one.Examples, IsMatch);
@@ -137,6 +139,8 @@ internal sealed class RuleCoverage(ApplicationOutline outline)
             return null;
         }
 
+        private static int CountBraces(HandlerPath path) => path.Pattern.AsSpan().Count('{');
+
         private string SentenceOf(HandlerPath covered, List<HandlerPath> missed)
         {
             var patterns = missed.Select(other => $"'{other.Pattern}'").Distinct(StringComparer.Ordinal).Take(MostMissedPaths);
@@ -144,8 +148,10 @@ internal sealed class RuleCoverage(ApplicationOutline outline)
             var otherFix = lacksOnlyValues
                 ? "or bind the value with [FromRoute], so that no form can supply it"
                 : "or name the rule on the endpoint";
+            var lacksKey = !lacksOnlyValues && HasParameterInKey && missed.Exists(other => CountBraces(other) < CountBraces(covered));
+            var ofKey = lacksKey ? " and use a key that they have" : "";
             return $"The rule '{Rule.Id}' covers the endpoint '{covered.Endpoint}' only in part: it matches '{covered.Pattern}', "
-                + $"but not {string.Join(" or ", patterns)}. Add these patterns to its {Attribute}, {otherFix}. "
+                + $"but not {string.Join(" or ", patterns)}. Add these patterns to its {Attribute}{ofKey}, {otherFix}. "
                 + "If you mean only that part, start the pattern with a backslash";
         }
     }

@@ -83,6 +83,7 @@ public sealed class InitialValueTests
         {
             User = user;
             Twice = 2;
+            Reset();
             if (user.Length > 0)
             {
                 Sometimes = 2;
@@ -101,6 +102,10 @@ public sealed class InitialValueTests
 
         public TicketId Wrapped { get; set; } = new(1);
 
+        public int OfHelper { get; set; } = 1;
+
         public int Derived => Twice + 1;
+
+        private void Reset() => OfHelper = 2;
     }
 }

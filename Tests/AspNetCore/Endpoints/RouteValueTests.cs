@@ -259,6 +259,15 @@ public sealed class RouteValueTests
     }
 
     [Fact]
+    public async Task Default_ThatTheApplicationComputes_SpendsNoOtherValuesLimit()
+    {
+        await using var app = await StartAsync(Twice("path", "/report/{year}", "year"));
+
+        Assert.Equal("200 200 200 200 429", await app.AskAsync("/report", "/report", "/report/0", "/report/0", "/report/0"));
+        app.AssertLogged("but not '/report'. Add these patterns to its path and use a key that they have");
+    }
+
+    [Fact]
     public async Task Plan_ForAValueBesideTheTextOfARoute_KeepsItsCase()
     {
         var plans = new Plans("code", [new("aB", new UnlimitedSpec())]);

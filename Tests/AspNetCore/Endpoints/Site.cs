@@ -79,6 +79,12 @@ public static class Site
         [FromRoute]
         public string? Id { get; set; } = environment.EnvironmentName;
 
+        [FromRoute]
+        public int Year { get; set; } = environment.EnvironmentName.Length;
+
+        [HttpGet("/report/{year?}")]
+        public string Report() => $"{Year}";
+
         [HttpGet("/profile/{id?}")]
         public string Show() => $"{Id}";
     }
