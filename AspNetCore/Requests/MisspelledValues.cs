@@ -14,22 +14,38 @@ internal static class MisspelledValues
     public static IEnumerable<string> Find(RuleSet rules, IReadOnlyList<Endpoint> endpoints, ThrottleMiddlewareOptions options)
     {
         var forms = endpoints.Select(EndpointForm.Of).OfType<EndpointForm>().Where(form => form.HasOtherPaths).ToList();
-        return options.ExactSpellings ? [] : RuleCoverage.LimitsOf(rules).SelectMany(rule => Find(rule, forms, options).Take(1));
+        var limits = options.ExactSpellings ? [] : RuleCoverage.LimitsOf(rules);
+        return limits.SelectMany(rule => Find(rule, PlansOf(rules, rule), forms, options).Take(1));
     }
 
-    private static IEnumerable<string> Find(Rule rule, List<EndpointForm> forms, ThrottleMiddlewareOptions options) =>
-        from condition in rule.Match
-        where condition is { Attribute: AttributeNames.Path, Kind: ConditionKind.Matches }
-        from pattern in condition.Patterns.Take(MostPatterns)
-        where pattern.StartsWith('/')
-        let segments = WithoutBase(new(pattern), options.PathBases.All).Split('/')[1..]
+    /// <summary>Returns the segments of a rule's patterns that stand for the typed values of a route.</summary>
+    public static IEnumerable<(string Segment, TypedValue Value)> TypedSegmentsOf(
+        Rule rule, EndpointForm form, ThrottleMiddlewareOptions options) =>
+        PatternsOf(rule, options).SelectMany(form.TypedSegmentsOf);
+
+    private static IEnumerable<string> Find(Rule rule, List<Plans> plans, List<EndpointForm> forms, ThrottleMiddlewareOptions options) =>
+        from segments in PatternsOf(rule, options)
         from form in forms
         from typed in form.TypedSegmentsOf(segments)
-        from text in ValuesOf(typed.Segment, rule)
+        from text in ValuesOf(typed.Segment, plans)
         where !text.AsSpan().ContainsAny('*', '{')
         let normal = typed.Value.Form(text)
-        where !normal.Equals(text, AnyCase) && !Names(rule, condition, normal)
-        select $"The rule '{rule.Id}' names the value '{text}' of '{form.Route}', and misses its other spellings. Write '{normal}'";
+        where !normal.Equals(text, AnyCase) && !Names(rule, plans, normal)
+        select $"The rule '{rule.Id}'{(rule.Overflow is null ? "" : " or its overflow")} names the value '{text}' of '{form.Route}', "
+            + $"and misses its other spellings. Write '{normal}'";
+
+    /// <summary>The targets of an overflow choose their plans by the same names in braces.</summary>
+    private static List<Plans> PlansOf(RuleSet rules, Rule rule) =>
+        [.. rules.ChainOf(rules.IndexOf(rule.Id)).Select(index => rules.Rules[index].Plans).OfType<Plans>()];
+
+    private static IEnumerable<Condition> ConditionsOf(Rule rule) =>
+        rule.Match.Where(condition => condition is { Attribute: AttributeNames.Path, Kind: ConditionKind.Matches });
+
+    private static IEnumerable<string[]> PatternsOf(Rule rule, ThrottleMiddlewareOptions options) =>
+        from condition in ConditionsOf(rule)
+        from pattern in condition.Patterns.Take(MostPatterns)
+        where pattern.StartsWith('/')
+        select WithoutBase(new(pattern), options.PathBases.All).Split('/')[1..];
 
     private static string WithoutBase(PathString pattern, PathString[] bases)
     {
@@ -37,10 +53,11 @@ internal static class MisspelledValues
         return pattern.Value![(taken.Value?.Length ?? 0)..];
     }
 
-    private static IEnumerable<string> ValuesOf(string segment, Rule rule) =>
-        rule.Plans is { } plans && segment == $"{{{plans.By}}}" ? plans.All.Select(plan => plan.Value) : [segment];
+    private static IEnumerable<string> ValuesOf(string segment, List<Plans> plans) =>
+        plans.Where(ofRule => segment == $"{{{ofRule.By}}}").SelectMany(ofRule => ofRule.All, (_, plan) => plan.Value).Append(segment);
 
-    private static bool Names(Rule rule, Condition condition, string value) =>
-        condition.Patterns.SelectMany(pattern => pattern.Split('/')).SelectMany(segment => ValuesOf(segment, rule))
+    private static bool Names(Rule rule, List<Plans> plans, string value) =>
+        ConditionsOf(rule).SelectMany(condition => condition.Patterns).SelectMany(pattern => pattern.Split('/'))
+            .SelectMany(segment => ValuesOf(segment, plans))
             .Contains(value, StringComparer.OrdinalIgnoreCase);
 }

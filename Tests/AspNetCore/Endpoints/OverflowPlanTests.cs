@@ -33,4 +33,18 @@ public sealed class OverflowPlanTests
         Assert.Equal("200 200 429 429", await app.AskAsync(first, second, first, second));
         Assert.Equal("200 200 200 200 200 429", await app.StatusesAsync(6, "/r/Import"));
     }
+
+    [Theory]
+    [InlineData("0f8fad5bd9cb469fa16570867728950e", "Write '0f8fad5b-d9cb-469f-a165-70867728950e'")]
+    [InlineData(Customer, null)]
+    public async Task Plan_OfATargetInASpellingThatNoKeyHas_IsNamed(string plan, string? warning)
+    {
+        var head = Twice("path", "/g/{id}", "id");
+        var target = LimitBy.SlidingLog("more", 4, "1h", "id") with { Plans = new("id", [new(plan, head.Limit)]) };
+        await using var app = await StartAsync(head, app => app.MapGet("/g/{id:guid}", () => "in"));
+        await app.Rules.ReplaceAsync([head with { Overflow = "more" }, target]);
+
+        Assert.Equal("200", await app.AskAsync($"/g/{Customer}"));
+        app.AssertLogged(warning);
+    }
 }
