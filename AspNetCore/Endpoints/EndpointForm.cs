@@ -75,6 +75,9 @@ internal sealed partial class EndpointForm
     /// <summary>Whether <see cref="PlainPathOf"/> can differ from the path of a request.</summary>
     public bool HasOtherPaths => _typed.Length > 0 || _hasDefaults || _missing is not null || UnusedParameter is not null;
 
+    /// <summary>A value whose own type has read texts, but has never written one that it reads back; null for none.</summary>
+    public TypedValue? UnwrittenValue => Array.Find(_typed, static typed => typed.OwnType is { IsUnwritten: true });
+
     /// <summary>Whether HEAD runs another handler than GET.</summary>
     public bool HasOwnHead { get; }
 

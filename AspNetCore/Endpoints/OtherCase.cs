@@ -54,7 +54,7 @@ internal sealed class OtherCase
     /// <summary>Only the type's code knows whether it ignores case.</summary>
     private static Func<string, string>? SpellerOfOwnType(TypedValue? typed)
     {
-        return typed is { HasOwnType: true } ? Spell : null;
+        return typed is { OwnType: not null } ? Spell : null;
 
         string Spell(string text)
         {

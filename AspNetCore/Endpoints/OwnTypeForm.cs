@@ -15,6 +15,13 @@ namespace Throttle.AspNetCore.Endpoints;
 internal sealed class OwnTypeForm(Func<string, object?> read, List<Func<object, string?>> writers, FieldInfo[] fields)
 {
     private const int MostLength = 1_000;
+    private const int MostWrappers = 3;
+
+    private volatile bool _hasRead;
+    private volatile bool _hasWritten;
+
+    /// <summary>Whether the type has read texts, and none of their values could be written.</summary>
+    public bool IsUnwritten => _hasRead && !_hasWritten;
 
     /// <summary>Returns that of a type; null if the type has no such code.</summary>
     public static OwnTypeForm? Of(Endpoint endpoint, Type? bound)
@@ -29,8 +36,7 @@ internal sealed class OwnTypeForm(Func<string, object?> read, List<Func<object, 
         var type = Nullable.GetUnderlyingType(bound) ?? bound;
         var converter = endpoint.Metadata.GetMetadata<ActionDescriptor>() is null ? null : FindConverter(type);
         var read = converter is null ? FindParser(type) : converter.ConvertFromInvariantString;
-        var fields = FieldsOf(type);
-        return read is null ? null : new(read, [.. WritersOf(type, converter, fields)], fields);
+        return read is null ? null : new(read, [.. WritersOf(type, converter, MostWrappers)], FieldsOf(type));
     }
 
     /// <summary>Returns the one text of the value; the given text if no segment is known to have that value.</summary>
@@ -46,10 +52,16 @@ internal sealed class OwnTypeForm(Func<string, object?> read, List<Func<object, 
             var own = Try(write, value);
             if (own == text || (IsSegment(own) && (value is Enum || IsSame(value, Try(read, own)))))
             {
+                if (!_hasWritten)
+                {
+                    _hasWritten = true;
+                }
+
                 return own;
             }
         }
 
+        _hasRead = true;
         return text;
     }
 
@@ -75,7 +87,7 @@ internal sealed class OwnTypeForm(Func<string, object?> read, List<Func<object, 
 
     [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "An override of ToString is kept.")]
     [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "MVC uses this converter, and cannot be trimmed.")]
-    private static IEnumerable<Func<object, string?>> WritersOf(Type type, TypeConverter? converter, FieldInfo[] fields)
+    private static IEnumerable<Func<object, string?>> WritersOf(Type type, TypeConverter? converter, int depth)
     {
         // The text of a record, or the name of a type, would only make its converter throw.
         var toString = type.GetMethod(nameof(ToString), Type.EmptyTypes);
@@ -90,9 +102,19 @@ internal sealed class OwnTypeForm(Func<string, object?> read, List<Func<object, 
             yield return converter.ConvertToInvariantString;
         }
 
-        foreach (var field in fields.Where(field => field.FieldType != typeof(bool)))
+        var fields = Array.FindAll(FieldsOf(type), field => field.FieldType != typeof(bool));
+        foreach (var field in fields.Where(field => RouteValueForms.HasText(field.FieldType)))
         {
             yield return value => RouteValueForms.FindText(field.GetValue(value));
+        }
+
+        // The wrapped value may have a type of its own, too.
+        if (fields is [var only] && depth > 0 && !RouteValueForms.HasText(only.FieldType))
+        {
+            foreach (var write in WritersOf(only.FieldType, converter: null, depth - 1))
+            {
+                yield return value => write(only.GetValue(value)!);
+            }
         }
 
         static bool IsOwnConvertTo(MethodInfo method) =>

@@ -28,6 +28,10 @@ internal static class RouteValueForms
     /// <summary>Whether a type has a form. These are value types that cannot be null.</summary>
     public static bool HasForm(Type type) => Of(type) is not null;
 
+    /// <summary>Whether <see cref="FindText"/> can write the values of a type.</summary>
+    public static bool HasText(Type type) =>
+        type == typeof(string) || type == typeof(char) || HasForm(Nullable.GetUnderlyingType(type) ?? type);
+
     /// <summary>Returns the one spelling of a value; null for an empty text, and for a type without a form.</summary>
     public static string? FindText(object? value)
     {

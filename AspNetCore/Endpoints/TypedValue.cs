@@ -9,8 +9,8 @@ namespace Throttle.AspNetCore.Endpoints;
 /// <param name="Fallback">Knows the value for other texts; null if they do not reach the handler.</param>
 internal sealed record TypedValue(string Name, Func<string, string> Form, BindingFallback? Fallback = null)
 {
-    /// <summary>Whether the code of its type makes the form.</summary>
-    public bool HasOwnType => Form.Target is OwnTypeForm;
+    /// <summary>The code of its type, if that alone makes the form; otherwise null.</summary>
+    public OwnTypeForm? OwnType { get; } = Form.Target as OwnTypeForm;
 
     /// <summary>Returns that of a parameter; null if each text is another value.</summary>
     public static TypedValue? Of(Endpoint endpoint, RoutePatternParameterPart parameter)

@@ -25,6 +25,7 @@ internal sealed class RequestCheck(
     private const int NamelessAsProof = 100;
 
     private readonly ThrottleMiddlewareOptions _options = options.Value;
+    private readonly OwnTypeCheck _ownTypes = new(options.Value, log);
     private volatile bool _knowsProxy;
     private volatile bool _knowsUsers;
     private volatile bool _knowsSpellings;
@@ -75,6 +76,7 @@ internal sealed class RequestCheck(
             prefixes.Run(context, attributes, rules);
         }
 
+        _ownTypes.Run(context, attributes, rules);
         if (rules is null && !_knowsSpellings && !_options.ExactSpellings)
         {
             CheckSpelling(context);

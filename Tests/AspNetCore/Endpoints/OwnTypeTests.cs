@@ -14,6 +14,7 @@ public sealed class OwnTypeTests
     [InlineData("/Catalog/Ticket", "T-7", "007", "tt-7", "T-8")]
     [InlineData("/tickets", "T-7", "007", "tt-7", "T-8")]
     [InlineData("/records", "7", "007", "+7", "8")]
+    [InlineData("/wrappers", "T-7", "007", "tt-7", "T-8")]
     [InlineData("/classes", "2027-01-02", "2027-1-2", "01-02-2027", "2027-01-03")]
     [InlineData("/versions", "1.2", "01.2", "1.002", "1.2.0")]
     public async Task Texts_OfOneValue_AreOneKey(string path, string plain, string second, string third, string other)
@@ -62,11 +63,28 @@ public sealed class OwnTypeTests
         app.AssertLogged(null);
     }
 
+    [Theory]
+    [InlineData("/t/*/invoices/{id}", "id", true)]
+    [InlineData("/t/*/invoices/in_7", "ip", true)]
+    [InlineData("/t/**", "path", true)]
+    [InlineData("/t/{tenant}/invoices/{id}", "tenant", false)]
+    [InlineData("/t/*/invoices/*", "ip", false)]
+    [InlineData("/tickets/*", "path", false)]
+    public async Task Type_ThatWritesNoValue_IsNamedOnceIfARuleDependsOnIt(string pattern, string key, bool isNamed)
+    {
+        await using var app = await StartAsync(Twice("path", pattern, key), Map);
+
+        Assert.Equal("200 200", await app.AskAsync("/t/a/invoices/in_7", "/t/a/invoices/in_007"));
+        app.AssertLogged(isNamed ? "Give the type a ToString" : null);
+    }
+
     private static void Map(WebApplication app)
     {
         app.MapGet("/tickets/{id}", (TicketId id) => $"{id}");
         app.MapGet("/versions/{id}", (Version id) => $"{id}");
         app.MapGet("/records/{id}", (OrderId id) => "in");
+        app.MapGet("/wrappers/{id}", (Wrapper id) => "in");
+        app.MapGet("/t/{tenant}/invoices/{id}", (Invoice id) => "in");
         app.MapGet("/classes/{id}", (Day id) => "in");
         app.MapGet("/secrets/{id}", (Secret id) => "in");
         app.MapGet("/slugs/{id}", (Slug id) => "in");
@@ -80,6 +98,27 @@ public sealed class OwnTypeTests
             var isNumber = int.TryParse(text, CultureInfo.InvariantCulture, out var number);
             id = new(number);
             return isNumber;
+        }
+    }
+
+    private readonly record struct Wrapper(TicketId Ticket)
+    {
+        public static bool TryParse(string text, out Wrapper wrapper)
+        {
+            var isTicket = TicketId.TryParse(text, CultureInfo.InvariantCulture, out var ticket);
+            wrapper = new(ticket);
+            return isTicket;
+        }
+    }
+
+    private readonly record struct Invoice(int Number)
+    {
+        public static bool TryParse(string text, out Invoice invoice)
+        {
+            var number = 0;
+            var isValid = text is ['i', 'n', '_', .. var digits] && int.TryParse(digits, CultureInfo.InvariantCulture, out number);
+            invoice = new(number);
+            return isValid;
         }
     }
 

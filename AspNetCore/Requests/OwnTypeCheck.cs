@@ -1,0 +1,53 @@
+using System.Runtime.CompilerServices;
+using Microsoft.AspNetCore.Http;
+using Throttle.AspNetCore.Endpoints;
+using Throttle.Core;
+using Throttle.Core.Rules;
+
+namespace Throttle.AspNetCore.Requests;
+
+/// <summary>Names a type of the application whose values cannot be written in one spelling, if a rule depends on them.</summary>
+internal sealed class OwnTypeCheck(ThrottleMiddlewareOptions options, SetupLog log)
+{
+    // The rules with which each endpoint was last compared; null for those of a server.
+    private readonly ConditionalWeakTable<EndpointForm, RuleSet?> _compared = [];
+
+    public void Run(HttpContext context, in Attributes attributes, RuleSet? rules)
+    {
+        if (options.ExactSpellings || EndpointForm.Of(context.GetEndpoint()) is not { UnwrittenValue: { } typed } form)
+        {
+            return;
+        }
+
+        if (_compared.TryGetValue(form, out var last) && last == rules)
+        {
+            return;
+        }
+
+        _compared.AddOrUpdate(form, rules);
+        var sentence = $"Each spelling of the value '{typed.Name}' in '{form.Route}' has its own key, because its type does not write it. "
+            + "Give the type a ToString that returns the value as a path has it";
+        var path = attributes.Find(AttributeNames.Path) ?? "";
+        if (rules is null)
+        {
+            log.Inform(sentence);
+        }
+        else if (rules.Rules.Any(rule => rule.Mode != RuleMode.Off && (HasPathInKey(rule, path) || Names(rules, rule, form, typed))))
+        {
+            log.Warn(sentence);
+        }
+    }
+
+    private bool HasPathInKey(Rule rule, string path) =>
+        !rule.OnlyByName
+        && rule.Key.Any(part => part.Attribute == AttributeNames.Path)
+        && RuleCoverage.Compile(rule, AttributeNames.Path, options.Ignored)?.IsMatch(path) != false;
+
+    /// <summary>Whether a pattern has one such value, or has a name in braces for it that the rule reads.</summary>
+    private bool Names(RuleSet rules, Rule rule, EndpointForm form, TypedValue typed)
+    {
+        var parameters = rules.ParametersOf(rules.IndexOf(rule.Id));
+        var segments = MisspelledValues.TypedSegmentsOf(rule, form, options).Where(found => found.Value == typed);
+        return segments.Any(found => found.Segment is ['{', .. var name, '}'] ? parameters.Contains(name) : found.Segment != "*");
+    }
+}
