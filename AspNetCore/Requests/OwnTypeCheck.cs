@@ -12,7 +12,7 @@ internal sealed class OwnTypeCheck(ThrottleMiddlewareOptions options, SetupLog l
     // The rules with which each endpoint was last compared; null for those of a server.
     private readonly ConditionalWeakTable<EndpointForm, RuleSet?> _compared = [];
 
-    public void Run(HttpContext context, in Attributes attributes, RuleSet? rules)
+    public void Run(HttpContext context, in Attributes attributes, RuleSet? rules, string?[] asked)
     {
         if (options.ExactSpellings || EndpointForm.Of(context.GetEndpoint()) is not { UnwrittenValue: { } typed } form)
         {
@@ -32,16 +32,27 @@ internal sealed class OwnTypeCheck(ThrottleMiddlewareOptions options, SetupLog l
         {
             log.Inform(sentence);
         }
-        else if (rules.Rules.Any(rule => rule.Mode != RuleMode.Off && (HasPathInKey(rule, path) || Names(rules, rule, form, typed))))
+        else if (rules.Rules.Any(rule => IsAsked(rule, asked, path) && (HasPathInKey(rule) || Names(rules, rule, form, typed))))
         {
             log.Warn(sentence);
         }
     }
 
-    private bool HasPathInKey(Rule rule, string path) =>
-        !rule.OnlyByName
-        && rule.Key.Any(part => part.Attribute == AttributeNames.Path)
-        && RuleCoverage.Compile(rule, AttributeNames.Path, options.Ignored)?.IsMatch(path) != false;
+    private static bool HasPathInKey(Rule rule) => rule.Key.Any(part => part.Attribute == AttributeNames.Path);
+
+    private bool IsAsked(Rule rule, string?[] asked, string path)
+    {
+        if (rule.Mode == RuleMode.Off)
+        {
+            return false;
+        }
+
+        var mayMatch = !rule.OnlyByName && asked.Contains(null);
+        return asked.Contains(rule.Id) || (mayMatch && (!HasPathInKey(rule) || Matches(rule, path)));
+    }
+
+    private bool Matches(Rule rule, string path) =>
+        RuleCoverage.Compile(rule, AttributeNames.Path, options.Ignored)?.IsMatch(path) != false;
 
     /// <summary>Whether a pattern has one such value, or has a name in braces for it that the rule reads.</summary>
     private bool Names(RuleSet rules, Rule rule, EndpointForm form, TypedValue typed)

@@ -76,7 +76,7 @@ internal sealed class RequestCheck(
             prefixes.Run(context, attributes, rules);
         }
 
-        _ownTypes.Run(context, attributes, rules);
+        _ownTypes.Run(context, attributes, rules, asked);
         if (rules is null && !_knowsSpellings && !_options.ExactSpellings)
         {
             CheckSpelling(context);

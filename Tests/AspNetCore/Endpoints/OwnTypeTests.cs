@@ -78,6 +78,16 @@ public sealed class OwnTypeTests
         app.AssertLogged(isNamed ? "Give the type a ToString" : null);
     }
 
+    [Fact]
+    public async Task Type_ThatWritesNoValue_IsNamedUnderTheRuleOfItsEndpoint()
+    {
+        var rule = LimitBy.SlidingLog("named", 2, "1h", "path") with { OnlyByName = true };
+        await using var app = await StartAsync(rule, app => app.MapGet("/pay/{id}", (Invoice id) => "in").RequireThrottle("named"));
+
+        Assert.Equal("200", await app.AskAsync("/pay/in_7"));
+        app.AssertLogged("Give the type a ToString");
+    }
+
     private static void Map(WebApplication app)
     {
         app.MapGet("/tickets/{id}", (TicketId id) => $"{id}");
