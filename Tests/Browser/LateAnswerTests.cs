@@ -79,6 +79,27 @@ public sealed class LateAnswerTests(Chromium chromium) : BrowserTest(chromium)
         await Expect(page.GetByRole(AriaRole.Alert)).ToHaveTextAsync(Reason);
     }
 
+    [BrowserTheory]
+    [InlineData("audit", "Earlier changes")]
+    [InlineData("history", "Earlier versions")]
+    public async Task List_WhileAPageLoads_CannotAskForItAgain(string screen, string button)
+    {
+        await using var server = await ConsoleServer.StartAsync(silos: 0);
+        var page = await EnterAsync(server);
+        var asked = new TaskCompletionSource<IRoute>(TaskCreationOptions.RunContinuationsAsynchronously);
+        await page.RouteAsync($"**/v1/{screen}*", route => asked.TrySetResult(route));
+        await page.GotoAsync(new Uri(server.Address, $"/console#/{screen}").ToString());
+        var first = await asked.Task.WaitAsync(Patience.OfStep);
+        var more = page.GetByRole(AriaRole.Button, new() { Name = button });
+
+        Assert.False(await more.IsVisibleAsync());
+
+        await first.FulfillAsync(new() { Body = """{"entries":[],"versions":[],"next":7}""", ContentType = "application/json" });
+        await more.ClickAsync();
+
+        Assert.True(await more.IsDisabledAsync());
+    }
+
     private async Task<IPage> EnterAsync(ConsoleServer server)
     {
         var page = await Browser.OpenAsync();

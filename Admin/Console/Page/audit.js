@@ -1,7 +1,7 @@
 // Audit: who changed what, when and why.
 
 import { get } from './api.js';
-import { h, instant, keyName, link, row, table } from './dom.js';
+import { h, instant, keyName, link, moreButton, row, table } from './dom.js';
 import { overrideLink } from './overrides.js';
 
 const actions = {
@@ -13,7 +13,7 @@ const actions = {
 export async function audit(main, _, { signal, report }) {
   const search = h('input', { type: 'search', placeholder: 'Name, key or reason', 'aria-label': 'Find a change', oninput: () => show() });
   const list = h('div');
-  const more = h('button', { type: 'button', onclick: () => load().catch(report) }, 'Earlier changes');
+  const more = moreButton('Earlier changes', () => load().catch(report));
   main.append(h('div', { class: 'title' }, h('h1', null, 'Audit'), search), list, more);
   const entries = [];
   let next = null;

@@ -22,6 +22,21 @@ const present = children => children.flat(Infinity).filter(child => child !== nu
 /** Names the characters that are invisible or move the text around them. Some scripts and emoji need the two joiners. */
 export const visible = text => text.replace(/(?![\n\t\u200C\u200D])[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, hidden => `<U+${hidden.codePointAt(0).toString(16).toUpperCase().padStart(4, '0')}>`);
 
+/**
+ * Returns a hidden button that loads the next page of a list. A click during a load would add the same page twice.
+ * @param {string} label
+ * @param {() => Promise<unknown>} load
+ */
+export function moreButton(label, load) {
+  const button = h('button', { type: 'button', hidden: true }, label);
+  button.addEventListener('click', async () => {
+    button.disabled = true;
+    await load();
+    button.disabled = false;
+  });
+  return button;
+}
+
 /** Replaces the children of an element. */
 export const fill = (element, ...children) => element.replaceChildren(...present(children));
 

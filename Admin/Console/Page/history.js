@@ -2,11 +2,11 @@
 
 import { get, send } from './api.js';
 import { ask, effectsOf, field, unknownEffects } from './dialog.js';
-import { fill, h, instant, limitText, link } from './dom.js';
+import { fill, h, instant, limitText, link, moreButton } from './dom.js';
 
 export async function history(main, _, { signal, editsRules, report }) {
   const list = h('ol', { class: 'versions' });
-  const more = h('button', { type: 'button', onclick: () => load().catch(report) }, 'Earlier versions');
+  const more = moreButton('Earlier versions', () => load().catch(report));
   main.append(h('h1', null, 'History of the rules'), list, more);
   let next = null;
   let newest = null;
