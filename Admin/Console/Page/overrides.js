@@ -5,7 +5,7 @@
 
 import { get, send } from './api.js';
 import { actionButton, ask, field } from './dialog.js';
-import { fill, h, instant, keyName, limitText, link, reload, row, table } from './dom.js';
+import { fill, h, instant, keyName, limitText, link, moreButton, reload, row, table } from './dom.js';
 
 /**
  * The name of the override for exactly one key. A bare star would stand for other keys, too.
@@ -71,12 +71,11 @@ export async function overrides(main, [rule], context) {
   /** @type {string | null} */
   let after = null;
   const list = h('div');
-  const more = h('button', { type: 'button', hidden: true, onclick: load }, 'More overrides');
+  const more = moreButton('More overrides', load);
   main.append(h('h1', null, rule ? `Overrides of ${rule}` : 'Overrides'), list, more);
   await load();
 
   async function load() {
-    more.disabled = true;
     try {
       const page = await get('v1/overrides', { rule: rule || null, limit: 200, after }, context.signal);
       all.push(...page.overrides);
@@ -86,6 +85,5 @@ export async function overrides(main, [rule], context) {
     } catch (error) {
       list.append(h('p', { class: 'note error', role: 'alert' }, /** @type {Error} */ (error).message));
     }
-    more.disabled = false;
   }
 }
