@@ -78,7 +78,18 @@ internal sealed partial class RuleWarningLog(IServiceProvider services) : IHoste
             }
         }
 
+        CheckOverrides(set);
+    }
+
+    private void CheckOverrides(RuleSet set)
+    {
         _set = set;
+        var hasParameters = Enumerable.Range(0, set.Rules.Length).Any(index => set.ParametersOf(index).Length > 0);
+        if (!hasParameters)
+        {
+            return;
+        }
+
         foreach (var value in _rules!.Overrides.All())
         {
             CheckOverride(value.Rule, value.Key, value);
@@ -88,12 +99,19 @@ internal sealed partial class RuleWarningLog(IServiceProvider services) : IHoste
     /// <summary>A program that sets an override gets no answer with a warning.</summary>
     private void CheckOverride(string bucketsId, string key, KeyOverride? value)
     {
-        if (value is null || _set is not { } set || set.IndexOfBuckets(bucketsId) is not (>= 0 and var index))
+        var set = _set;
+        if (value is null || set is null)
         {
             return;
         }
 
-        if (PathGuids.FindLowerKey(set, index, key) is not null && _rulesWithGuids.TryAdd(bucketsId, true))
+        var index = set.IndexOfBuckets(bucketsId);
+        if (index < 0 || PathGuids.FindLowerKey(set, index, key) is null)
+        {
+            return;
+        }
+
+        if (_rulesWithGuids.TryAdd(bucketsId, true))
         {
             LogGuid(_log!, set.Rules[index].Id);
         }
@@ -108,6 +126,6 @@ internal sealed partial class RuleWarningLog(IServiceProvider services) : IHoste
     [LoggerMessage(
         4,
         LogLevel.Warning,
-        "An override of the rule '{Rule}' has a GUID with capitals. The middleware writes a typed GUID in lower case, so do the same")]
+        "An override of the rule '{Rule}' has a GUID with capitals. Write it in lower case, as the middleware does in its keys")]
     private static partial void LogGuid(ILogger log, string rule);
 }
