@@ -23,7 +23,7 @@ internal sealed class OwnTypeForm(Func<string, object?> read, List<Func<object, 
     /// <summary>Whether the type has read texts, and none of their values could be written.</summary>
     public bool IsUnwritten => _hasRead && !_hasWritten;
 
-    /// <summary>Returns that of a type; null if the type has no such code.</summary>
+    /// <summary>Returns that of a type; null for a string, and for an enum without a converter of its own.</summary>
     public static OwnTypeForm? Of(Endpoint endpoint, Type? bound)
     {
         // Native AOT keeps no such code for reflection.
@@ -36,7 +36,13 @@ internal sealed class OwnTypeForm(Func<string, object?> read, List<Func<object, 
         var type = Nullable.GetUnderlyingType(bound) ?? bound;
         var converter = endpoint.Metadata.GetMetadata<ActionDescriptor>() is null ? null : FindConverter(type);
         var read = converter is null ? FindParser(type) : converter.ConvertFromInvariantString;
-        return read is null ? null : new(read, [.. WritersOf(type, converter, MostWrappers)], FieldsOf(type));
+        if (read is not null)
+        {
+            return new(read, [.. WritersOf(type, converter, MostWrappers)], FieldsOf(type));
+        }
+
+        // Only a binder reads this type. Its texts stay as they are, and count as unwritten.
+        return type.IsEnum ? null : new(text => text, writers: [], fields: []);
     }
 
     /// <summary>Returns the one text of the value; the given text if no segment is known to have that value.</summary>

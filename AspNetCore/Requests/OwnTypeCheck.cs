@@ -25,8 +25,8 @@ internal sealed class OwnTypeCheck(ThrottleMiddlewareOptions options, SetupLog l
         }
 
         _compared.AddOrUpdate(form, rules);
-        var sentence = $"Each spelling of the value '{typed.Name}' in '{form.Route}' has its own key, because its type does not write it. "
-            + "Give the type a ToString that returns the value as a path has it";
+        var sentence = $"Each spelling of the value '{typed.Name}' in '{form.Route}' has its own key. "
+            + $"Give the type a ToString whose text its TryParse accepts, or add a constraint such as {{{typed.Name}:int}}";
         var path = attributes.Find(AttributeNames.Path) ?? "";
         if (rules is null)
         {

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
 using Throttle.Core.Rules;
 using static Throttle.Tests.AspNetCore.Endpoints.SiteApp;
 
@@ -88,6 +89,17 @@ public sealed class OwnTypeTests
         app.AssertLogged("Give the type a ToString");
     }
 
+    [Theory]
+    [InlineData("/bound/{id}", "200 200 200", "add a constraint such as {id:int}")]
+    [InlineData("/bound/{id:int}", "200 200 429", null)]
+    public async Task Type_ThatOnlyABinderReads_IsNamedUntilAConstraintGivesItOneKey(string route, string statuses, string? warning)
+    {
+        await using var app = await StartAsync(Twice("path", "/bound/{id}", "id"), app => app.MapGet(route, (Bound id) => id.Text));
+
+        Assert.Equal(statuses, await app.AskAsync("/bound/7", "/bound/007", "/bound/+7"));
+        app.AssertLogged(warning);
+    }
+
     private static void Map(WebApplication app)
     {
         app.MapGet("/tickets/{id}", (TicketId id) => $"{id}");
@@ -130,6 +142,11 @@ public sealed class OwnTypeTests
             invoice = new(number);
             return isValid;
         }
+    }
+
+    private sealed record Bound(string Text)
+    {
+        public static ValueTask<Bound?> BindAsync(HttpContext context) => new(new Bound($"{context.Request.RouteValues["id"]}"));
     }
 
     private sealed class Day(DateOnly date)
