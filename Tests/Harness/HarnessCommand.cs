@@ -4,6 +4,7 @@ using System.Text.Json;
 using Throttle.Tests.Harness.Faults;
 using Throttle.Tests.Harness.Kills;
 using Throttle.Tests.Harness.Memory;
+using Throttle.Tests.Harness.Outages;
 using Throttle.Tests.Harness.Programs;
 using Throttle.Tests.Harness.Restarts;
 
@@ -15,10 +16,14 @@ internal static class HarnessCommand
     /// <summary>The name of the run in which nothing fails, but all processors are busy.</summary>
     public const string FullLoadName = "full-load";
 
+    private const string OnPostgres = "-on-postgres";
     private const string FaultHere = "fault-here";
     private const string KeyCost = "key-cost";
 
     private static readonly string Program = typeof(HarnessCommand).Assembly.Location;
+
+    /// <summary>The names of the faults whose figures are <see cref="OutageFigures"/>.</summary>
+    public static IEnumerable<string> OutageNames => Outage.All.SelectMany(outage => (string[])[outage.Name, outage.Name + OnPostgres]);
 
     /// <summary>Causes a fault in a network of its own, and returns the figures as JSON.</summary>
     /// <param name="name">The name of the fault, or <see cref="FullLoadName"/>.</param>
@@ -53,7 +58,7 @@ internal static class HarnessCommand
     private static Command CreateFault(string verb, string description, Func<string, TimeSpan, Task<string>> cause)
     {
         var name = new Argument<string>("name");
-        name.AcceptOnlyFromAmong([.. Fault.All.Select(fault => fault.Name), FullLoadName]);
+        name.AcceptOnlyFromAmong([.. Fault.All.Select(fault => fault.Name), .. OutageNames, FullLoadName]);
         var seconds = new Argument<int>("seconds");
         var command = new Command(verb, description) { name, seconds };
         command.SetAction(async (parsed, _) =>
@@ -110,6 +115,11 @@ internal static class HarnessCommand
         if (name == FullLoadName)
         {
             return JsonSerializer.Serialize(await FullLoad.RunAsync(time));
+        }
+
+        if (Outage.All.FirstOrDefault(outage => name == outage.Name || name == outage.Name + OnPostgres) is { } lasting)
+        {
+            return JsonSerializer.Serialize(await OutageTrial.RunAsync(lasting, isPostgres: name != lasting.Name, time));
         }
 
         var fault = Fault.All.Single(fault => fault.Name == name);

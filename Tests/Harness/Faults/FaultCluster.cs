@@ -3,10 +3,9 @@ using Throttle.Tests.Harness.Programs;
 
 namespace Throttle.Tests.Harness.Faults;
 
-/// <summary>Three silos and their store, each on a machine of its own, with the default settings.</summary>
+/// <summary>Silos and their store, each on a machine of its own, with the default settings.</summary>
 internal sealed class FaultCluster : IDisposable
 {
-    private const int SiloCount = 3;
     private const int HttpPort = 8080;
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("throttle-faults-");
 
@@ -32,14 +31,16 @@ internal sealed class FaultCluster : IDisposable
     /// <param name="movesClocks">Whether <see cref="SetClock"/> will be used.</param>
     /// <param name="isPostgres">Whether the store is PostgreSQL, not Redis.</param>
     /// <param name="layout">The way in which the silos reach the store.</param>
-    public static async Task<FaultCluster> StartAsync(string rules, bool movesClocks, bool isPostgres = false, StoreLayout layout = StoreLayout.Single)
+    /// <param name="silos">The number of silos.</param>
+    public static async Task<FaultCluster> StartAsync(
+        string rules, bool movesClocks, bool isPostgres = false, StoreLayout layout = StoreLayout.Single, int silos = 3)
     {
         var cluster = new FaultCluster();
         try
         {
             var network = await PrivateNetwork.CreateAsync();
             await cluster.StartStoreAsync(network, isPostgres, layout);
-            await cluster.StartSilosAsync(network, rules, movesClocks);
+            await cluster.StartSilosAsync(network, rules, movesClocks, silos);
             return cluster;
         }
         catch
@@ -77,16 +78,16 @@ internal sealed class FaultCluster : IDisposable
         }
     }
 
-    private async Task StartSilosAsync(PrivateNetwork network, string rules, bool movesClocks)
+    private async Task StartSilosAsync(PrivateNetwork network, string rules, bool movesClocks, int count)
     {
         var ruleFile = Path.Combine(_folder.FullName, "rules.yaml");
         File.WriteAllText(ruleFile, rules);
         var silos = new List<Node>();
-        for (var i = 0; i < SiloCount; i++)
+        for (var i = 0; i < count; i++)
         {
             var machine = await network.AddMachineAsync();
             silos.Add(new(machine, HttpPort, [
-                .. movesClocks && i == SiloCount - 1 ? await ReplaceClockAsync() : [],
+                .. movesClocks && i == count - 1 ? await ReplaceClockAsync() : [],
                 "dotnet", Path.Combine(AppContext.BaseDirectory, "Throttle.Silo.dll"),
                 "--urls", $"http://{machine.Address}:{HttpPort}",
                 "--redis-port", "0",
@@ -96,6 +97,7 @@ internal sealed class FaultCluster : IDisposable
                 "--drain-delay", "2s",
                 .. StoreOption,
                 "--advertised-address", $"{machine.Address}",
+                "--webhook-allow", $"{PrivateNetwork.OwnAddress}/32",
                 "--rules", ruleFile]));
         }
 

@@ -16,10 +16,17 @@ internal sealed class HttpCaller(LoadBalancer balancer) : ICaller
             using var content = new StringContent($$$"""{"attributes":{"{{{key.Durability}}}":"{{{key.User}}}"}}""", Encoding.UTF8, "application/json");
             using var answer = await _http.PostAsync(new Uri(balancer.Next(), "/v1/acquire"), content);
             using var decision = await JsonDocument.ParseAsync(await answer.Content.ReadAsStreamAsync());
-            return !decision.RootElement.TryGetProperty("allowed", out var isAllowed) ? Outcome.NoAnswer
-                : decision.RootElement.TryGetProperty("error", out var error) && error.ValueKind != JsonValueKind.Null ? Outcome.OnError
-                : isAllowed.GetBoolean() ? Outcome.Granted
-                : Outcome.Refused;
+            if (!decision.RootElement.TryGetProperty("allowed", out var isAllowed))
+            {
+                return Outcome.NoAnswer;
+            }
+
+            if (decision.RootElement.TryGetProperty("error", out var error) && error.ValueKind != JsonValueKind.Null)
+            {
+                return isAllowed.GetBoolean() ? Outcome.FailedOpen : Outcome.OnError;
+            }
+
+            return isAllowed.GetBoolean() ? Outcome.Granted : Outcome.Refused;
         }
         catch (Exception e) when (e is HttpRequestException or OperationCanceledException or JsonException or IOException)
         {

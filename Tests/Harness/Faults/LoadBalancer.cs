@@ -25,6 +25,8 @@ internal sealed class LoadBalancer : IDisposable
         }
     }
 
+    public int ReadyCount => _isReady.Count(isReady => isReady);
+
     /// <summary>Returns once every silo is ready.</summary>
     public async Task WaitUntilAllAreReadyAsync()
     {

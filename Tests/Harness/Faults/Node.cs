@@ -25,6 +25,9 @@ internal sealed class Node(Machine machine, int port, string[] command) : IDispo
     /// <summary>Starts the program, and waits until it is ready.</summary>
     public async Task StartAsync() => _process = await ServerProcess.StartAsync(Endpoint, machine.Run(command));
 
+    /// <summary>Starts the program, and does not wait for it.</summary>
+    public void Launch() => _process = ServerProcess.Launch(machine.Run(command));
+
     /// <summary>Ends the program without any warning. The system closes its connections.</summary>
     public async Task CrashAsync()
     {
@@ -54,6 +57,8 @@ internal sealed class Node(Machine machine, int port, string[] command) : IDispo
 
     /// <summary>Whether the program has ended by itself.</summary>
     public bool HasEnded => _process!.HasEnded;
+
+    public int ExitCode => _process!.ExitCode;
 
     /// <inheritdoc/>
     public void Dispose() => _process?.Dispose();

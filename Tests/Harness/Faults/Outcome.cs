@@ -12,6 +12,9 @@ internal enum Outcome
     /// <summary>The bucket did not answer, and the rule's <c>on-error</c> decided.</summary>
     OnError,
 
+    /// <summary>The same under a rule that does not fail closed, and the request passed.</summary>
+    FailedOpen,
+
     /// <summary>The caller received no answer at all.</summary>
     NoAnswer,
 }

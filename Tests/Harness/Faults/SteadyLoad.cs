@@ -44,7 +44,7 @@ internal sealed class SteadyLoad(ICaller caller, IReadOnlyList<LoadKey> keys)
     {
         var sentAt = Stopwatch.GetTimestamp();
         var outcome = await caller.AskAsync(key);
-        if (outcome is Outcome.OnError or Outcome.NoAnswer)
+        if (outcome is not (Outcome.Granted or Outcome.Refused))
         {
             Volatile.Write(ref _lastFailureAt, Stopwatch.GetTimestamp());
         }
