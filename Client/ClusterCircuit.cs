@@ -30,17 +30,21 @@ internal sealed partial class ClusterCircuit(
     private TaskCompletionSource? _answered;
     private volatile Task? _openUntil;
     private volatile Func<bool>? _hasOtherHosts;
+    private volatile bool _isCutOff;
     private volatile bool _isEnabled;
     private volatile bool _isDisposed;
 
-    /// <summary>Whether no gateway answers, so that calls fail at once.</summary>
-    public bool IsOpen => _openUntil is { IsCompleted: false };
+    /// <summary>Whether no gateway answers, or this silo has lost its cluster, so that calls fail at once.</summary>
+    public bool IsOpen => _isCutOff || _openUntil is { IsCompleted: false };
 
     /// <summary>Whether this process is a stopping silo, and no other one is active.</summary>
     public bool HasNoHost => _hasOtherHosts is { } hasOtherHosts && !hasOtherHosts();
 
     /// <summary>Notes that this process is a silo that activates no more grains.</summary>
     public void EndHosting(Func<bool> hasOtherHosts) => _hasOtherHosts = hasOtherHosts;
+
+    /// <summary>Notes whether this process is a silo that has closed its buckets, and reaches no other one.</summary>
+    public void SetCutOff(bool isCutOff) => _isCutOff = isCutOff;
 
     /// <summary>Lets the circuit open. A silo with buckets of its own never loses all of them, so it does not call this.</summary>
     public void Enable() => _isEnabled = true;

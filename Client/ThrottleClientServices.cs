@@ -89,6 +89,7 @@ public static class ThrottleClientServices
     internal static void AddClusterThrottle(IServiceCollection services)
     {
         TokenBucketReferences.AddCopiers(services);
+        services.TryAddSingleton<ShardOwners>();
         services.TryAddSingleton<OwnerCircuits>();
         services.TryAddSingleton<GrainCalls>();
         services.TryAddSingleton<BatchCalls>();

@@ -10,6 +10,13 @@ internal interface IServerSteps
 
     Task StopHeartbeatAsync();
 
+    /// <summary>Writes a heartbeat now.</summary>
+    /// <returns>False if that has failed. A server without heartbeats returns true.</returns>
+    Task<bool> TryWriteHeartbeatAsync();
+
+    /// <summary>Begins the server's stop, as SIGTERM does.</summary>
+    void Stop();
+
     /// <summary>Notes that the store has rules from now on.</summary>
     void ReportRules();
 

@@ -45,6 +45,9 @@ internal sealed partial class SiloContext(
     /// <summary>Ends waits for storage. Waits that begin at about the same time share a timer.</summary>
     public CallDeadlines StorageDeadlines { get; } = new(Timeouts.OfStep(options.Value.StorageTimeout, realTime), realTime);
 
+    /// <summary>Whether the store has failed for a while, although it works for other silos. Nobody waits for it then.</summary>
+    public bool IsStorageAway { get; set; }
+
     /// <summary>Cancelled when the silo begins to stop.</summary>
     public CancellationToken Draining { get; } = life.Draining;
 

@@ -6,14 +6,21 @@ internal sealed class SiloLife
 {
     private readonly Lock _gate = new();
 
-    // It is never disposed of: it has no timer, and a silo may still stop while its services are disposed of.
+    // They are never disposed of: they have no timers, and a silo may still stop while its services are disposed of.
     private readonly CancellationTokenSource _draining = new();
+    private readonly CancellationTokenSource _withoutTable = new();
     private volatile SiloPhase _phase;
 
     public SiloPhase Phase => _phase;
 
     /// <summary>Cancelled from <see cref="SiloPhase.Draining"/> on.</summary>
     public CancellationToken Draining => _draining.Token;
+
+    /// <summary>Cancelled when the stop no longer waits for the membership table.</summary>
+    public CancellationToken WithoutTable => _withoutTable.Token;
+
+    /// <summary>Lets the stop end without the membership table. The other silos enter this one's death later.</summary>
+    public void GiveUpTable() => _withoutTable.CancelAsync().Ignore();
 
     /// <summary>Moves on to a phase, unless the silo is past it.</summary>
     public void Enter(SiloPhase phase) => EnterAsync(phase).Ignore();

@@ -21,6 +21,7 @@ using Throttle.Grains.Buckets;
 using Throttle.Grains.Hosting;
 using Throttle.Grains.Lifecycle;
 using Throttle.Grains.Membership;
+using Throttle.Grains.Outages;
 using Throttle.Grains.Queues;
 using Throttle.Grains.Regions;
 using Throttle.Grains.Reports;
@@ -147,6 +148,7 @@ public static class ThrottleSiloBuilderExtensions
             : ActivatorUtilities.CreateInstance<ClusterRecentDecisions>(provider));
         AddMembership(services);
         AddSnapshots(services);
+        AddOutages(services);
         services.TryAddSingleton<IdleBuckets>();
         services.TryAddSingleton<RowSweep>();
         services.TryAddSingleton<LongTail>();
@@ -198,6 +200,14 @@ public static class ThrottleSiloBuilderExtensions
         services.TryAddSingleton<LeftQueues>();
         services.TryAddSingleton<SiloRestore>();
         services.TryAddSingleton<SiloStop>();
+    }
+
+    private static void AddOutages(IServiceCollection services)
+    {
+        services.TryAddSingleton<PeerLinks>();
+        services.TryAddSingleton<StoreComparison>();
+        services.TryAddSingleton<FaultWatch>();
+        services.TryAddSingleton<EarlyGoodbye>();
     }
 
     /// <summary>Creates a service for which the cluster consists of the silos that host Throttle.</summary>

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Hosting;
 using Throttle.Grains;
 using Throttle.Server.RuleFiles;
 using Throttle.Silo.Data;
@@ -6,7 +7,8 @@ using Throttle.Silo.Stores;
 namespace Throttle.Silo;
 
 /// <summary>Runs those steps of a server that apply to its kind of store.</summary>
-internal sealed class ServerSteps(MemberCheck? check, MemberWatch? watch, DataFolder? folder, RuleFile? rules) : IServerSteps
+internal sealed class ServerSteps(
+    IHostApplicationLifetime lifetime, MemberCheck? check, MemberWatch? watch, DataFolder? folder, RuleFile? rules) : IServerSteps
 {
     public Task CheckMembersAsync(CancellationToken cancellationToken) =>
         check?.CheckAsync(cancellationToken) ?? Task.CompletedTask;
@@ -14,6 +16,10 @@ internal sealed class ServerSteps(MemberCheck? check, MemberWatch? watch, DataFo
     public void StartHeartbeat() => watch?.Start();
 
     public Task StopHeartbeatAsync() => watch?.StopAsync() ?? Task.CompletedTask;
+
+    public Task<bool> TryWriteHeartbeatAsync() => watch?.TryGiveSignAsync() ?? Task.FromResult(true);
+
+    public void Stop() => lifetime.StopApplication();
 
     public void ReportRules() => folder?.ReportRules();
 

@@ -1,6 +1,7 @@
 using System.Net;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using OpenTelemetry.Trace;
 using Orleans.Configuration;
 using Orleans.Dashboard;
@@ -91,7 +92,7 @@ internal sealed class SiloSetup(
             rules?.MissedEdit = new(data.Path);
         }
 
-        return new(services.GetService<MemberCheck>(), watch, data, rules);
+        return new(services.GetRequiredService<IHostApplicationLifetime>(), services.GetService<MemberCheck>(), watch, data, rules);
     }
 
     private void AddExtras(ISiloBuilder silo, IConfiguration orleans, EngineContext context)

@@ -101,6 +101,11 @@ internal static class StatusCommand
             yield return $"Storage fails on {Tables.Count(count, "node")}. {Tables.Printable(problem)}";
         }
 
+        foreach (var node in cluster.Nodes.Where(node => node.Unreachable is { Count: > 0 }))
+        {
+            yield return Tables.Printable($"{node.Name} cannot reach {string.Join(" and ", node.Unreachable!)}.");
+        }
+
         // What follows '+' names a commit.
         var versions = cluster.Nodes.Select(node => node.Version?.Split('+')[0]).OfType<string>().Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal);
         yield return $"Throttle {Tables.Printable(string.Join(" and ", versions))}.";

@@ -23,6 +23,7 @@ internal sealed class Dispatcher(
     BatchCalls batches,
     Prefetcher prefetcher,
     LateGrants late,
+    ShardOwners owners,
     ILocalSilo? silo = null)
 {
     public const int UnknownSilo = 0;
@@ -34,7 +35,7 @@ internal sealed class Dispatcher(
 
     public LateGrants Late => late;
 
-    public GrainCache Grains { get; } = new(factory, options.Value.MaxCachedGrains, silo);
+    public GrainCache Grains { get; } = new(factory, options.Value.MaxCachedGrains, silo, owners);
 
     public FairAnswers Fair { get; } = new(options.Value.IsSingleThreaded ? null : silo);
 
@@ -241,6 +242,12 @@ internal sealed class Dispatcher(
                 var returned = await ops.RunAsync(ask.Bucket, ask.Call, op, CancellationToken.None).ConfigureAwait(false);
                 ask.Answer = returned.IsAnswered ? new(returned.Value.Present) : returned.Without<LimiterDecision>();
                 continue;
+            }
+
+            if (await calls.IsAwayAsync(ask.Bucket).ConfigureAwait(false))
+            {
+                Fail([ask], Failure.Of(FailureReason.OwnerUnreachable));
+                return;
             }
 
             var asks = ask.Next is null ? [ask] : RowOf(ask);

@@ -11,13 +11,13 @@ using Throttle.Grains.Interfaces;
 namespace Throttle.Client.Buckets;
 
 /// <summary>Caches the grain references of recently used buckets, because creating a reference costs about as much as a call.</summary>
-internal sealed class GrainCache(IGrainFactory factory, int maxCount, ILocalSilo? silo = null)
+internal sealed class GrainCache(IGrainFactory factory, int maxCount, ILocalSilo? silo = null, ShardOwners? owners = null)
 {
     private readonly RecentCache<Name, KnownBucket> _recent = new(maxCount) { PlacesOf = name => MemoryBudget.PlacesOf(name.Key) };
     private readonly ConditionalWeakTable<RuleSet, Family[]> _familiesOfSets = [];
     private readonly ConcurrentDictionary<string, Family> _spaces = new(StringComparer.Ordinal);
     private readonly TokenBucketReferences _references = new(factory);
-    private readonly int[] _silos = new int[ShardNumber.Count];
+    private readonly int[] _silos = owners?.Silos ?? new int[ShardNumber.Count];
     private readonly Lock _gate = new();
     private SetFamilies _known = new(RuleSet.Empty, []);
 

@@ -53,7 +53,11 @@ internal sealed partial class GrainCalls(
     public CallDeadline Deadline(CancellationToken cancellationToken) => _deadlines.Next(cancellationToken);
 
     /// <summary>Whether a call to a bucket would fail, because the bucket's silo does not answer any calls.</summary>
-    public bool IsUnreachable(KnownBucket bucket) => cluster.IsOpen || circuits.IsOpen(bucket.Owner);
+    public bool IsUnreachable(KnownBucket bucket) => cluster.IsOpen || (circuits.IsOpen(bucket.Owner) && !bucket.LacksShard);
+
+    /// <inheritdoc cref="OwnerCircuits.IsAwayAsync"/>
+    public ValueTask<bool> IsAwayAsync(KnownBucket bucket) =>
+        circuits.OpenCount > 0 && (bucket.LacksShard || bucket.Owner == 0) ? new(circuits.IsAwayAsync(bucket.Grain)) : default;
 
     /// <summary>Whether no silo answers at all.</summary>
     public bool IsClusterLost => cluster.IsOpen;
@@ -67,7 +71,7 @@ internal sealed partial class GrainCalls(
         CallRepeat repeat,
         CancellationToken cancellationToken)
     {
-        if (IsUnreachable(bucket))
+        if (IsUnreachable(bucket) || await IsAwayAsync(bucket).ConfigureAwait(false))
         {
             return (default, Failure.Of(FailureReason.OwnerUnreachable));
         }
@@ -88,7 +92,7 @@ internal sealed partial class GrainCalls(
 
         if (error?.Reason is FailureReason.NoAnswer or FailureReason.OwnerUnreachable && !cluster.HasNoHost)
         {
-            circuits.Suspect(bucket.Owner);
+            circuits.Suspect(bucket);
         }
     }
 

@@ -28,6 +28,9 @@ internal sealed class KnownBucket
     /// <summary>The silo that last answered for the bucket's shard, as a <see cref="BucketReply.Owner"/>; 0 if none has.</summary>
     public int Owner => Volatile.Read(ref _silos[_shard]);
 
+    /// <summary>Whether the bucket is a queue, which only Orleans' grain directory can find.</summary>
+    public bool LacksShard => _name.References is null;
+
     /// <summary>Whether the bucket has not answered this process lately, so that it probably needs an activation, and a read if it is stored.</summary>
     public bool IsCold { get; private set; } = true;
 

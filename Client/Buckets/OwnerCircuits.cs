@@ -13,13 +13,15 @@ namespace Throttle.Client.Buckets;
 /// </summary>
 /// <remarks>A bucket that fails alone, for example because storage does not answer, opens no circuit.</remarks>
 internal sealed partial class OwnerCircuits(
-    IGrainFactory grains, [FromKeyedServices(TimeProviderNames.Messaging)] TimeProvider time, ILogger<OwnerCircuits> log,
+    IGrainFactory grains, ShardOwners owners, [FromKeyedServices(TimeProviderNames.Messaging)] TimeProvider time, ILogger<OwnerCircuits> log,
     IClusterManifestProvider? manifests = null) : IDisposable
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
     // The grain asks the silo for a second at most.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+
+    private static readonly TimeSpan PatienceWithBucket = TimeSpan.FromMilliseconds(250);
 
     private readonly ConcurrentDictionary<int, bool> _suspected = new();
     private readonly Lock _gate = new();
@@ -31,7 +33,7 @@ internal sealed partial class OwnerCircuits(
     public int OpenCount => Volatile.Read(ref _open).Length;
 
     /// <summary>Whether calls to the buckets of a silo fail at once.</summary>
-    /// <param name="owner">The <see cref="BucketReply.Owner"/> of the bucket's last reply; 0 if there was none.</param>
+    /// <param name="owner">The <see cref="KnownBucket.Owner"/>.</param>
     public bool IsOpen(int owner) => Volatile.Read(ref _open) is { Length: > 0 } open && Array.IndexOf(open, owner) >= 0;
 
     /// <summary>Finds out whether a silo still answers, because a call to one of its buckets has failed.</summary>
@@ -44,7 +46,38 @@ internal sealed partial class OwnerCircuits(
         }
     }
 
+    /// <summary>The same for the silo of a bucket, which this process may have to look up.</summary>
+    public void Suspect(KnownBucket bucket)
+    {
+        if (bucket is { Owner: 0, LacksShard: false })
+        {
+            _ = LookUpAndSuspectAsync(bucket);
+        }
+        else
+        {
+            Suspect(bucket.Owner);
+        }
+    }
+
+    /// <summary>
+    /// Whether a bucket without a known silo depends on a silent one. That silo may have a queue or its entry in the grain
+    /// directory, or hold up the opening of a shard. A short call that needs no storage finds it out.
+    /// </summary>
+    public async Task<bool> IsAwayAsync(IBucketGrain bucket)
+    {
+        Task calling = bucket.LeaveAsync(Guid.Empty, CancellationToken.None).AsTask();
+        calling.Ignore();
+        await calling.WaitAsync(Timeouts.OfStep(PatienceWithBucket, time), time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return !calling.IsCompletedSuccessfully;
+    }
+
     public void Dispose() => _isDisposed = true;
+
+    private async Task LookUpAndSuspectAsync(KnownBucket bucket)
+    {
+        await owners.RefreshAsync().ConfigureAwait(false);
+        Suspect(bucket.Owner);
+    }
 
     private async Task WatchAsync(int owner)
     {
@@ -52,6 +85,8 @@ internal sealed partial class OwnerCircuits(
         var name = address?.ToString() ?? $"{owner:x8}";
         while (!_isDisposed && await IsSilentAsync(owner).ConfigureAwait(false))
         {
+            // New keys then fail at once, too, and shards that have moved no longer do.
+            await owners.RefreshAsync().ConfigureAwait(false);
             if (!IsOpen(owner))
             {
                 Change(open => [.. open, owner]);

@@ -38,6 +38,8 @@ internal sealed class BucketContext(
 
     public ShardDirectory Shards => field ??= services.GetRequiredService<ShardDirectory>();
 
+    public ShardHomes Homes => field ??= services.GetRequiredService<ShardHomes>();
+
     public HandOver HandOver { get; } = handOver;
 
     /// <summary>Counts permits for other regions; null if the cluster has no region.</summary>

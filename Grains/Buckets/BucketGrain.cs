@@ -95,7 +95,8 @@ internal abstract class BucketGrain : IGrainBase, IBucketGrain, IErasableGrain, 
     /// <summary>Stores the bucket. Unless it is full, or idle and stored, it then sleeps as a row or moves to another silo.</summary>
     public async Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
     {
-        var code = reason.ReasonCode;
+        var isEarlyStop = Context.Owned.RefusesWork && reason.ReasonCode == DeactivationReasonCode.ApplicationRequested;
+        var code = isEarlyStop ? DeactivationReasonCode.ShuttingDown : reason.ReasonCode;
         var stateBefore = Owner.State;
         Owner.End();
 

@@ -431,7 +431,7 @@ internal sealed class BucketOwner
     private void CheckOwnership(long now)
     {
         // Orleans ends an activation after its own calls, and does not know the one that it has adopted.
-        if (State == OwnerState.Ended || !Context.Owned.IsOpenAt(now))
+        if (State == OwnerState.Ended || !Context.Owned.IsOpenAt(now) || (Work is not null && Context.Owned.RefusesWork))
         {
             throw new SiloUnavailableException(CallFailures.NotTheOwner);
         }

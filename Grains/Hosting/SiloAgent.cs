@@ -4,6 +4,7 @@ using Throttle.Core.Rules;
 using Throttle.Core.Usage;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Membership;
+using Throttle.Grains.Outages;
 using Throttle.Grains.Ownership;
 using Throttle.Grains.Queues;
 using Throttle.Grains.Regions;
@@ -17,14 +18,23 @@ namespace Throttle.Grains.Hosting;
 internal sealed class SiloAgent(
     GrainId grainId, Silo silo, ILoggerFactory loggerFactory, ClusterLosses losses, ClockWatch clock, ClusterRules rules, OwnedBuckets buckets,
     BatchAnswers answers, ShardHomes homes, SiloReports reports, RegionReporter region, HandOver handOver, QueueMemory queues,
-    ShardHost host, SiloMemory memory, TwinGuard twins, LateReplies late)
+    ShardHost host, SiloMemory memory, TwinGuard twins, LateReplies late, SiloAgents agents, StoreComparison store, FaultWatch faults)
     : GrainService(grainId, silo, loggerFactory), ISiloAgent
 {
     public Task GoodbyeAsync(SiloAddress silo)
     {
         losses.HearGoodbye(silo);
+        faults.OpenCircuits();
         return Task.CompletedTask;
     }
+
+    public async Task<bool> PassGoodbyeAsync(SiloAddress silo, SiloAddress[] listeners)
+    {
+        await agents.TellGoodbyeAsync(silo, listeners, CancellationToken.None);
+        return true;
+    }
+
+    public Task<bool> CheckStoreAsync() => store.WorksAsync();
 
     public Task<bool> AnnounceStopAsync(SiloAddress silo) => Task.FromResult(handOver.HearStop(silo));
 

@@ -12,12 +12,14 @@ internal sealed class StorageProbe(SiloContext context) : IStorageProbe
     private readonly Lock _lock = new();
     private Task<Failure?>? _reading;
 
+    public bool IsInDoubt => _reading is not (null or { IsCompletedSuccessfully: true, Result: null });
+
     public Task<Failure?> CheckAsync(CancellationToken cancellationToken)
     {
         lock (_lock)
         {
             _reading = _reading is { IsCompleted: false } ? _reading : ReadAsync();
-            return _reading.InTimeAsync(context, cancellationToken).AsTask();
+            return _reading.UntilTimeoutAsync(context, cancellationToken).AsTask();
         }
     }
 

@@ -10,7 +10,8 @@ namespace Throttle.Grains.Lifecycle;
 /// Orleans writes a dead row even for a silo that never had one, and other silos take that row for a crash. If the
 /// table was not opened yet, Orleans tries for a minute instead.
 /// </remarks>
-internal sealed class GuardedLifecycle(ILogger<SiloLifecycleSubject> log, ILocalSiloDetails self, ContactClock? clock = null)
+internal sealed class GuardedLifecycle(
+    ILogger<SiloLifecycleSubject> log, ILocalSiloDetails self, SiloLife life, ContactClock? clock = null)
     : SiloLifecycleSubject(log, self)
 {
     private IDisposable? _deadRowStep;
@@ -34,7 +35,7 @@ internal sealed class GuardedLifecycle(ILogger<SiloLifecycleSubject> log, ILocal
             return base.Subscribe(observerName, stage, observer);
         }
 
-        var subscription = base.Subscribe(observerName, stage, new BoundedStop(observer, clock?.Time ?? TimeProvider.System));
+        var subscription = base.Subscribe(observerName, stage, new BoundedStop(observer, life, clock?.Time ?? TimeProvider.System));
         if (stage < ServiceLifecycleStage.RuntimeServices)
         {
             _deadRowStep = subscription;
@@ -43,10 +44,16 @@ internal sealed class GuardedLifecycle(ILogger<SiloLifecycleSubject> log, ILocal
         return subscription;
     }
 
+    public override async Task OnStop(CancellationToken cancellationToken = default)
+    {
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, life.WithoutTable);
+        await base.OnStop(ending.Token);
+    }
+
     public void SkipDeadRow() => _deadRowStep?.Dispose();
 
     /// <summary>Ends a step soon after the stop's time-out. Orleans would retry a failing membership table for minutes.</summary>
-    private sealed class BoundedStop(ILifecycleObserver step, TimeProvider time) : ILifecycleObserver
+    private sealed class BoundedStop(ILifecycleObserver step, SiloLife life, TimeProvider time) : ILifecycleObserver
     {
         private static readonly TimeSpan AfterTimeout = TimeSpan.FromSeconds(5);
 
@@ -57,7 +64,10 @@ internal sealed class GuardedLifecycle(ILogger<SiloLifecycleSubject> log, ILocal
             var stopping = step.OnStop(cancellationToken);
             stopping.Ignore();
             await stopping.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            await stopping.WaitAsync(Timeouts.OfStep(AfterTimeout, time), time, CancellationToken.None).ConfigureAwait(false);
+            if (!life.WithoutTable.IsCancellationRequested)
+            {
+                await stopping.WaitAsync(Timeouts.OfStep(AfterTimeout, time), time, CancellationToken.None).ConfigureAwait(false);
+            }
         }
     }
 }

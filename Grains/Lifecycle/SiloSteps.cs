@@ -7,6 +7,7 @@ using Throttle.Core.Engine;
 using Throttle.Grains.Buckets;
 using Throttle.Grains.Hosting;
 using Throttle.Grains.Membership;
+using Throttle.Grains.Outages;
 using Throttle.Grains.Queues;
 using Throttle.Grains.Regions;
 using Throttle.Grains.Shards;
@@ -91,6 +92,8 @@ internal sealed class SiloSteps(IServiceProvider services) : ILifecycleParticipa
             steps.Start<ThrottleDirectory>(Peers, (directory, token) => directory.CheckJoinAsync(token));
         }
 
+        steps.Start<FaultWatch>(Peers, (watch, token) => watch.AwaitStoreAsync(token));
+
         // Losses arrive as ages, which become instants of the cluster's time.
         steps.Start<ClockWatch>(Time, (clock, token) => clock.JoinAsync(token));
         steps.Start<LastKnownTime>(LastTime, (time, token) => time.ContinueAsync(token));
@@ -113,6 +116,7 @@ internal sealed class SiloSteps(IServiceProvider services) : ILifecycleParticipa
         steps.Start<CallProbe>(Active, probe => probe.Start());
         steps.Start<ClusterFormat>(Active, format => format.Follow(Silo.Loops));
         steps.Start<ClockWatch>(Active, clock => clock.Start());
+        steps.Start<FaultWatch>(Active, watch => watch.Start());
         if (!Silo.Options.IsAlone)
         {
             steps.Start<SiloRestore>(Active, (restore, token) => restore.StartAsync(token));
@@ -168,12 +172,13 @@ internal sealed class SiloSteps(IServiceProvider services) : ILifecycleParticipa
 
         steps.Stop<SiloLife>(Active, (life, _) => life.EnterAsync(SiloPhase.Draining));
         steps.Stop<ClockWatch>(Active, (clock, _) => clock.StopAsync());
-        steps.Stop<HandOver>(Active, (queues, token) => queues.AnnounceAsync(token));
+        steps.Stop<EarlyGoodbye>(Active, (goodbye, token) => goodbye.AnnounceAsync(token));
         steps.Stop<SiloRestore>(Active, (restore, token) => restore.WaitAsync(token));
         steps.Stop<SiloStop>(Active, stop => stop.NoteEnds());
         steps.Stop<ClusterRules>(Active, (rules, _) => rules.StopAsync());
         steps.Stop<LongTail>(Active, tail => tail.Stop());
         steps.Stop<HandOver>(Status, (queues, token) => queues.BeginAsync(token));
+        steps.Stop<EarlyGoodbye>(Status, (goodbye, token) => goodbye.WatchStatusAsync(token));
     }
 
     private void ListLeaving(StepList steps)

@@ -22,7 +22,8 @@ internal sealed partial class ClusterContact(
     IOptions<ClusterMembershipOptions> options,
     [FromKeyedServices(TimeProviderNames.Grains)] TimeProvider bucketTime,
     ILogger<ClusterContact> log,
-    ContactClock? clock = null) : IClusterContact, IDisposable
+    ContactClock? clock = null,
+    ClusterCircuit? circuit = null) : IClusterContact, IDisposable
 {
     private const int MostAsked = 5;
 
@@ -61,12 +62,15 @@ internal sealed partial class ClusterContact(
         while (await timer.WaitForNextTickAsync(_loops.Stopping).ConfigureAwait(false))
         {
             var start = _time.GetTimestamp();
-            if (await IsListReadableAsync().ConfigureAwait(false) || (!_isUnlisted && await IsAnyoneThereAsync().ConfigureAwait(false)))
+            var hasContact = await IsListReadableAsync().ConfigureAwait(false)
+                || (!_isUnlisted && await IsAnyoneThereAsync().ConfigureAwait(false));
+            if (hasContact)
             {
                 Volatile.Write(ref _lastContact, start);
             }
 
             Update();
+            circuit?.SetCutOff(_isLost && !hasContact);
         }
     }
 

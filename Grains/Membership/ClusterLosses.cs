@@ -83,6 +83,7 @@ internal sealed partial class ClusterLosses(
     /// <summary>Records that a silo leaves and has handed over all buckets that it kept in memory.</summary>
     public void HearGoodbye(SiloAddress silo)
     {
+        hosts.NoteGoodbye(silo);
         lock (_gate)
         {
             if (!_goodbyes.Add(silo))

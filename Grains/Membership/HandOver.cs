@@ -10,7 +10,8 @@ namespace Throttle.Grains.Membership;
 /// silo hands over. And it hands over only when no silo that has announced its stop can be chosen any more. Silos that stop together therefore hand
 /// over together, and one that hands over waits for nobody.
 /// </remarks>
-internal sealed class HandOver(HostMembership members, SiloAgents agents, ILocalSiloDetails self, ContactClock? clock = null)
+internal sealed class HandOver(
+    HostMembership members, SiloAgents agents, PeerLinks links, ILocalSiloDetails self, ContactClock? clock = null)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan LongestSilence = Timeouts.OfStep(TimeSpan.FromSeconds(5));
@@ -20,6 +21,7 @@ internal sealed class HandOver(HostMembership members, SiloAgents agents, ILocal
     private readonly HashSet<SiloAddress> _announced = [];
     private readonly ConcurrentDictionary<SiloAddress, int> _arrivals = new();
     private bool _isUnderWay;
+    private bool _isEarly;
     private int _begun;
     private int _packed;
 
@@ -57,22 +59,41 @@ internal sealed class HandOver(HostMembership members, SiloAgents agents, ILocal
 
     public int ArrivalsFrom(SiloAddress silo) => _arrivals.GetValueOrDefault(silo);
 
-    /// <summary>Ends the handover, and returns the number of buckets that no other silo confirms.</summary>
+    /// <summary>Returns the number of buckets that have begun to move, and that no other silo confirms.</summary>
+    public async Task<int> CountStrandedAsync(CancellationToken cancellationToken)
+    {
+        var arrived = 0;
+        var isUnreachable = Others.ToLookup(links.Unreachable.Contains);
+        foreach (var silos in (IEnumerable<SiloAddress>[])[isUnreachable[false], isUnreachable[true]])
+        {
+            if (arrived < _packed)
+            {
+                var counts = await Task.WhenAll(silos.Select(CountAsync)).ConfigureAwait(false);
+                arrived += counts.Sum() ?? 0;
+            }
+        }
+
+        return _begun - arrived;
+
+        Task<int?> CountAsync(SiloAddress silo) =>
+            AskAsync<int>(silo, async agent => await agent.CountArrivalsAsync(Self).ConfigureAwait(false), cancellationToken);
+    }
+
+    /// <summary>Ends the handover, and returns <see cref="CountStrandedAsync"/>.</summary>
     public async Task<int> EndAsync(CancellationToken cancellationToken)
     {
-        var arrived = _packed == 0 ? 0 : (await Task.WhenAll(Others.Select(
-            silo => AskAsync<int>(silo, async agent => await agent.CountArrivalsAsync(Self).ConfigureAwait(false), cancellationToken))).ConfigureAwait(false)).Sum();
+        var stranded = await CountStrandedAsync(cancellationToken).ConfigureAwait(false);
         lock (_gate)
         {
             _isUnderWay = false;
         }
 
-        return _begun - (arrived ?? 0);
+        return stranded;
     }
 
     private bool IsGone(SiloAddress silo) => members.CurrentSnapshot.GetSiloStatus(silo) is SiloStatus.Stopping or SiloStatus.Dead;
 
-    public Task AnnounceAsync(CancellationToken cancellationToken) => Task.WhenAll(Others.Select(async silo =>
+    public Task AnnounceAsync(CancellationToken cancellationToken) => Task.WhenAll(Others.Except(links.Unreachable).Select(async silo =>
     {
         while (await AskAsync<bool>(silo, async agent => await agent.AnnounceStopAsync(Self).ConfigureAwait(false), cancellationToken).ConfigureAwait(false) == true)
         {
@@ -88,11 +109,21 @@ internal sealed class HandOver(HostMembership members, SiloAgents agents, ILocal
         }
     }
 
+    /// <summary>Begins without waiting for other silos that stop. The queues then go to none of those.</summary>
+    public void BeginEarly()
+    {
+        lock (_gate)
+        {
+            _isEarly = true;
+            _isUnderWay = true;
+        }
+    }
+
     private bool TryBegin()
     {
         lock (_gate)
         {
-            return _isUnderWay = !_announced.Overlaps(agents.ActiveSilos);
+            return _isEarly || (_isUnderWay = !_announced.Overlaps(agents.ActiveSilos));
         }
     }
 

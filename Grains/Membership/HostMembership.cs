@@ -18,6 +18,7 @@ internal sealed class HostMembership(IClusterMembershipService members, ILocalSi
 {
     private readonly Lock _learning = new();
     private volatile ImmutableDictionary<SiloAddress, bool> _isHost = ImmutableDictionary<SiloAddress, bool>.Empty;
+    private volatile ImmutableHashSet<SiloAddress> _departed = [];
     private volatile Seen? _seen;
 
     // Orleans announces a manifest before its provider returns it as the current one.
@@ -26,25 +27,25 @@ internal sealed class HostMembership(IClusterMembershipService members, ILocalSi
     /// <summary>Whether the cluster can have silos without Throttle.</summary>
     public bool MayBeMixed => manifests is not null;
 
-    /// <summary>The latest members. A silo whose manifest is not known yet counts as a host.</summary>
+    /// <summary>The latest members. A silo whose manifest is not known yet counts as a host, and a departed one as dead.</summary>
     public ClusterMembershipSnapshot CurrentSnapshot
     {
         get
         {
             var (all, manifest, seen) = (members.CurrentSnapshot, manifests?.Current, _seen);
-            if (manifest is null)
+            var departed = _departed;
+            if (seen is null || !seen.IsOf(all, manifest, departed))
             {
-                return all;
-            }
-
-            if (seen is null || !ReferenceEquals(seen.All, all) || !ReferenceEquals(seen.Manifest, manifest))
-            {
-                _seen = seen = new(all, manifest, Narrow(all, Learn(manifest)));
+                var hosts = manifest is null ? all : Narrow(all, Learn(manifest));
+                _seen = seen = new(all, manifest, departed, MarkDead(hosts, departed));
             }
 
             return seen.Hosts;
         }
     }
+
+    /// <summary>The hosts that have said goodbye, but are still active in the membership table. They could not write to it.</summary>
+    public IEnumerable<SiloAddress> Departed => _departed.Where(IsListedAsActive).Order();
 
     /// <summary>
     /// The versions of the members, each as soon as the manifests of its active silos are known. All hosts therefore see the same active silos in a
@@ -70,6 +71,18 @@ internal sealed class HostMembership(IClusterMembershipService members, ILocalSi
 
     public Task<bool> TryKill(SiloAddress siloAddress) => members.TryKill(siloAddress);
 
+    /// <summary>Counts a host as dead that has said goodbye, unless the membership table shows its stop already.</summary>
+    public void NoteGoodbye(SiloAddress silo)
+    {
+        lock (_learning)
+        {
+            if (IsListedAsActive(silo))
+            {
+                _departed = [silo, .. _departed.Where(members.CurrentSnapshot.Members.ContainsKey)];
+            }
+        }
+    }
+
     /// <summary>Completes when each silo that is active now has a known manifest, or is no longer active.</summary>
     public Task IdentifyAsync(CancellationToken cancellationToken) => IdentifyAsync(members.CurrentSnapshot, cancellationToken);
 
@@ -78,6 +91,19 @@ internal sealed class HostMembership(IClusterMembershipService members, ILocalSi
 
     private static ClusterMembershipSnapshot Narrow(ClusterMembershipSnapshot all, ImmutableDictionary<SiloAddress, bool> isHost) =>
         isHost.ContainsValue(false) ? new(all.Members.RemoveRange(OutsidersOf(isHost)), all.Version) : all;
+
+    private static ClusterMembershipSnapshot MarkDead(ClusterMembershipSnapshot hosts, ImmutableHashSet<SiloAddress> departed)
+    {
+        var marked = hosts.Members;
+        foreach (var member in hosts.Members.Values.Where(member => departed.Contains(member.SiloAddress)))
+        {
+            marked = marked.SetItem(member.SiloAddress, new(member.SiloAddress, SiloStatus.Dead, member.Name));
+        }
+
+        return marked == hosts.Members ? hosts : new(marked, hosts.Version);
+    }
+
+    private bool IsListedAsActive(SiloAddress silo) => members.CurrentSnapshot.GetSiloStatus(silo) == SiloStatus.Active;
 
     private async Task IdentifyAsync(ClusterMembershipSnapshot snapshot, CancellationToken cancellationToken)
     {
@@ -122,5 +148,9 @@ internal sealed class HostMembership(IClusterMembershipService members, ILocalSi
         }
     }
 
-    private sealed record Seen(ClusterMembershipSnapshot All, ClusterManifest Manifest, ClusterMembershipSnapshot Hosts);
+    private sealed record Seen(ClusterMembershipSnapshot All, ClusterManifest? Manifest, object Departed, ClusterMembershipSnapshot Hosts)
+    {
+        public bool IsOf(ClusterMembershipSnapshot all, ClusterManifest? manifest, object departed) =>
+            ReferenceEquals(All, all) && ReferenceEquals(Manifest, manifest) && ReferenceEquals(Departed, departed);
+    }
 }

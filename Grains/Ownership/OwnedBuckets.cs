@@ -27,6 +27,7 @@ internal sealed partial class OwnedBuckets(
     private readonly ConcurrentDictionary<string, BucketTable> _queues = new(StringComparer.Ordinal);
     private readonly RecentCache<BucketFacts, BucketFacts> _facts = new(1_000);
     private volatile bool _isClosed;
+    private volatile bool _refusesWork;
     private long _openUntil = Ticks.Never;
 
     /// <summary>The clock of the buckets.</summary>
@@ -44,6 +45,9 @@ internal sealed partial class OwnedBuckets(
 
     /// <summary>Whether the buckets may answer calls.</summary>
     public bool IsOpen => IsOpenAt(clock.Now);
+
+    /// <summary>Whether queues refuse calls for good, although Orleans still places them here.</summary>
+    public bool RefusesWork => _refusesWork;
 
     /// <summary>The number of buckets.</summary>
     public long Count => room.Count;
@@ -120,6 +124,14 @@ internal sealed partial class OwnedBuckets(
 
     /// <summary>Ends all calls for good, because the cluster counts this silo as lost and other silos may now own its buckets.</summary>
     public void Close() => _isClosed = true;
+
+    /// <summary>Makes all queues refuse calls, and ends their activations.</summary>
+    public Task EvictQueuesAsync()
+    {
+        _refusesWork = true;
+        var queues = _queues.Values.SelectMany(table => table.Entries).Select(entry => entry.Value);
+        return Task.WhenAll(queues.Select(queue => queue.EvictAsync()));
+    }
 
     public bool TryAcquire(in BucketCall call, out LimiterDecision decision)
     {

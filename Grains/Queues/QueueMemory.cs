@@ -56,6 +56,18 @@ internal sealed partial class QueueMemory(SiloContext silo, ILogger<QueueMemory>
         }
     }
 
+    /// <summary>Whether an active queue has work that is only in memory.</summary>
+    public bool HasPinned
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _queues[(int)QueueState.Pinned].Count > 0;
+            }
+        }
+    }
+
     /// <summary>Returns <see cref="HasSleepers"/>, and leaves the waking to the caller.</summary>
     public bool TakeSleepers() => Interlocked.Exchange(ref _hasSleepers, 0) == 1;
 

@@ -1,3 +1,4 @@
+using Orleans.Runtime.Placement;
 using Throttle.Grains.Buckets;
 using Throttle.Grains.Storage;
 
@@ -46,7 +47,13 @@ internal sealed class QueueMigration(BucketOwner owner, DurableWork queue, Queue
             Park();
         }
 
-        if (owner.Context.Silo.HasOtherSilos)
+        if (isStop && owner.Context.Homes.Successors is { Length: > 0 } successors)
+        {
+            // Orleans' hash would also choose a host that this silo cannot reach, or that has said goodbye.
+            var hash = (int)(owner.Activation.Id.GetUniformHashCode() & int.MaxValue);
+            grain.GrainContext.Migrate(new() { [IPlacementDirector.PlacementHintKey] = successors[hash % successors.Length] });
+        }
+        else if (owner.Context.Silo.HasOtherSilos)
         {
             grain.MigrateOnIdle();
         }

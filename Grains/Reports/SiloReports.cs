@@ -6,12 +6,14 @@ using Throttle.Core.Time;
 using Throttle.Core.Usage;
 using Throttle.Grains.Membership;
 using Throttle.Grains.Ownership;
+using Throttle.Grains.Shards;
 using Throttle.Grains.Storage;
 
 namespace Throttle.Grains.Reports;
 
 /// <summary>Describes this silo and its recent decisions, for operators.</summary>
-internal sealed class SiloReports(SiloContext context, OwnedBuckets buckets, ThrottleInstruments instruments, IServiceProvider services)
+internal sealed class SiloReports(
+    SiloContext context, OwnedBuckets buckets, ThrottleInstruments instruments, PeerLinks links, ShardHomes homes, IServiceProvider services)
 {
     private static readonly string Version =
         typeof(SiloReports).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion;
@@ -40,6 +42,8 @@ internal sealed class SiloReports(SiloContext context, OwnedBuckets buckets, Thr
         {
             StorageProblem = services.GetService<IStoreHealth>()?.Problem,
             Heartbeats = services.GetService<IStoreHealth>()?.Heartbeats,
+            Unreachable = links.Unreachable,
+            Reached = Array.FindAll(homes.Staying, links.Answers.ContainsKey),
         };
     }
 

@@ -10,7 +10,7 @@ namespace Throttle.Grains.Shards;
 /// <remarks>It only asks for openings. Each one takes its buckets by itself, so a step that fails loses nothing.</remarks>
 internal sealed partial class Rebalancer(
     SiloContext silo, OwnedBuckets owned, ShardHomes homes, ShardDirectory directory, SiloAgents agents, HostMembership hosts,
-    SiloMemory memory, IStorageProbe storage, ILocalSiloDetails self, ILogger<Rebalancer> log)
+    PeerLinks links, SiloMemory memory, IStorageProbe storage, ILocalSiloDetails self, ILogger<Rebalancer> log)
 {
     // Calls to a moving shard wait for it, so a step must be short.
     private const int BucketsOfStep = 20_000;
@@ -85,12 +85,17 @@ internal sealed partial class Rebalancer(
             return false;
         }
 
+        await MoveEmptyAsync(shards).ConfigureAwait(false);
+        return true;
+    }
+
+    private async Task MoveEmptyAsync(Shard[] shards)
+    {
         var empty = Array.FindAll(shards, shard => shard is { IsHeld: true, IsEmpty: true } && !HasMoved(shard));
         await directory.OpenAtHomeAsync(empty).ConfigureAwait(false);
         var moving = Task.WhenAll(empty.Select(WaitForMoveAsync));
         await moving.WaitAsync(LongestGroupMove, silo.RealTime, CancellationToken.None)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return true;
     }
 
     private bool IsSettled(MembershipVersion version) =>
@@ -114,13 +119,15 @@ internal sealed partial class Rebalancer(
         homes.Exclude(self.SiloAddress);
         for (var pass = 1; !cancellationToken.IsCancellationRequested; pass++)
         {
-            await agents.AskAsync(agents.ActiveSilos.Except([self.SiloAddress]), agent => agent.ExcludeAsync(self.SiloAddress), cancellationToken)
-                .ConfigureAwait(false);
+            var listeners = agents.ActiveSilos.Except([self.SiloAddress, .. links.Unreachable]);
+            await agents.AskAsync(listeners, agent => agent.ExcludeAsync(self.SiloAddress), cancellationToken).ConfigureAwait(false);
 
             // An empty shard that stayed would take new keys, and so keep the handover from ending.
             if (MayGoOn())
             {
-                await TryMoveEmptyAsync([.. owned.Shards.All.Where(MustLeave)]).ConfigureAwait(false);
+                // A host that is silent for this silo may still answer the openings of the others.
+                Shard[] all = [.. owned.Shards.All.Where(MustLeave)];
+                await (links.Unreachable.Length > 0 ? MoveEmptyAsync(all) : TryMoveEmptyAsync(all)).ConfigureAwait(false);
             }
 
             var held = owned.Shards.All.OrderByDescending(shard => shard.HasBuckets).Where(MustLeave);

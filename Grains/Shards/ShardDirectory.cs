@@ -16,7 +16,7 @@ internal sealed class ShardDirectory(
     ShardSurvey survey,
     ShardHomes homes,
     SiloAgents agents,
-    IClusterMembershipService membership,
+    HostMembership membership,
     ILocalSiloDetails self,
     [FromKeyedServices(TimeProviderNames.Messaging)] TimeProvider time) : IShardRoutes
 {

@@ -8,16 +8,24 @@ namespace Throttle.Grains.Shards;
 /// Chooses the silo on which a shard belongs, by rendezvous hashing. A new silo takes an even share of the shards, and no others move. Safe for
 /// concurrent use.
 /// </summary>
-internal sealed class ShardHomes(SiloAgents agents)
+internal sealed class ShardHomes(SiloAgents agents, PeerLinks links, ILocalSiloDetails self)
 {
     private ImmutableHashSet<SiloAddress> _stopping = [];
 
     /// <summary>The active hosts that have not announced their stop.</summary>
     public SiloAddress[] Staying => WithoutStopping(agents.ActiveSilos);
 
+    /// <summary>Those of the <see cref="Staying"/> hosts that this silo can hand anything to.</summary>
+    public SiloAddress[] Successors => [.. Staying.Except(links.Unreachable)];
+
     /// <summary>Returns the home of a shard; null if no host is active. A stopping one is chosen only if all stop.</summary>
     public SiloAddress? Find(int shard)
     {
+        if (Volatile.Read(ref _stopping).Contains(self.SiloAddress) && Successors is { Length: > 0 } successors)
+        {
+            return ShardHome.Of(shard, successors);
+        }
+
         var silos = Staying is { Length: > 0 } staying ? staying : agents.ActiveSilos;
         return silos.Length > 0 ? ShardHome.Of(shard, silos) : null;
     }

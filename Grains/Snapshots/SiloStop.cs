@@ -22,6 +22,7 @@ internal sealed partial class SiloStop(
     Rebalancer rebalancer,
     HostMembership hosts,
     SiloAgents agents,
+    PeerLinks links,
     ILocalSiloDetails self,
     Serializer serializer,
     ILogger<SiloStop> log)
@@ -39,7 +40,10 @@ internal sealed partial class SiloStop(
     /// <summary>The reason why it has not, as part of a sentence; null if its time ran out.</summary>
     public string? Fault { get; private set; }
 
-    private bool HoldsShards => owned.Shards.All.Any(shard => shard.IsHeld);
+    /// <summary>Whether the silo has given up its memory, cleanly or not.</summary>
+    public bool HasEnded { get; private set; }
+
+    public bool HoldsShards => owned.Shards.All.Any(shard => shard.IsHeld);
 
     /// <summary>Notes the silos that have ended. Call it while this one is still active.</summary>
     public void NoteEnds() => _known = KnownEnds();
@@ -72,7 +76,7 @@ internal sealed partial class SiloStop(
     public async Task StopAsync(CancellationToken cancellationToken)
     {
         // An empty snapshot of a silo that runs alone would hide the crash of its predecessor.
-        if (IsClean || (silo.Options.IsAlone && !memory.Restored.IsCompleted))
+        if (HasEnded || (silo.Options.IsAlone && !memory.Restored.IsCompleted))
         {
             return;
         }
@@ -94,6 +98,7 @@ internal sealed partial class SiloStop(
         }
         finally
         {
+            HasEnded = true;
             owned.Close();
         }
 
@@ -165,7 +170,7 @@ internal sealed partial class SiloStop(
 
         var told = FindListeners();
         await TellAsync(told, cancellationToken).ConfigureAwait(false);
-        if (memory.Phase == MemoryPhase.Storing)
+        if (memory.Phase == MemoryPhase.Storing || silo.IsStorageAway)
         {
             return;
         }
@@ -178,19 +183,19 @@ internal sealed partial class SiloStop(
 
         // A silo that this one has not heard of may have asked the others too early. One that joins after this read learns it from them.
         await TryBrieflyAsync(token => hosts.Refresh(default, token).AsTask()).ConfigureAwait(false);
-        await TellAsync(FindListeners().Except(told), cancellationToken).ConfigureAwait(false);
+        await TellAsync([.. FindListeners().Except(told)], cancellationToken).ConfigureAwait(false);
 
         Task WriteAsync(CancellationToken token) => store.ChangeAsync(record => AddGoodbye(record, isComplete: true), token);
     }
 
-    private async Task TellAsync(IEnumerable<SiloAddress> listeners, CancellationToken cancellationToken)
+    private async Task TellAsync(SiloAddress[] listeners, CancellationToken cancellationToken)
     {
-        await agents.AskAsync(listeners, CallAsync, cancellationToken).ConfigureAwait(false);
-
-        async Task<bool> CallAsync(ISiloAgent agent)
+        SiloAddress[] reachable = [.. listeners.Except(links.Unreachable)];
+        var told = await agents.TellGoodbyeAsync(self.SiloAddress, reachable, cancellationToken).ConfigureAwait(false);
+        SiloAddress[] missed = [.. listeners.Except(told)];
+        if (missed.Length > 0)
         {
-            await agent.GoodbyeAsync(self.SiloAddress).ConfigureAwait(false);
-            return true;
+            await agents.AskAsync(told, agent => agent.PassGoodbyeAsync(self.SiloAddress, missed), cancellationToken).ConfigureAwait(false);
         }
     }
 

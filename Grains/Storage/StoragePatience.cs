@@ -7,9 +7,15 @@ namespace Throttle.Grains.Storage;
 /// <summary>Limits the time that callers and stopping silos wait for storage, in case it does not answer.</summary>
 internal static class StoragePatience
 {
+    private static readonly Task<Failure?> Away = Task.FromResult<Failure?>(Failure.Of(FailureReason.Storage));
+
     /// <summary>Waits for an operation for a limited time. An operation that takes longer continues in the background.</summary>
     /// <returns>The reason for a failure, or null. Await it once.</returns>
-    public static Wait InTimeAsync(this Task<Failure?> operation, SiloContext context, CancellationToken cancellationToken)
+    public static Wait InTimeAsync(this Task<Failure?> operation, SiloContext context, CancellationToken cancellationToken) =>
+        UntilTimeoutAsync(context.IsStorageAway && !operation.IsCompleted ? Away : operation, context, cancellationToken);
+
+    /// <summary>Like <see cref="InTimeAsync"/>, but also waits for a store that is known to be away.</summary>
+    public static Wait UntilTimeoutAsync(this Task<Failure?> operation, SiloContext context, CancellationToken cancellationToken)
     {
         var deadline = operation.IsCompleted ? default : context.StorageDeadlines.Next(cancellationToken);
         return new(operation.WaitAsync(deadline.Token), deadline, cancellationToken);

@@ -130,8 +130,10 @@ internal static partial class Bodies
     /// <param name="RulesVersion">The version of the rules that the node applies.</param>
     /// <param name="Buckets">The number of buckets in its memory.</param>
     /// <param name="Storage">Its writes to storage in the last 10 minutes; null for a node without storage.</param>
+    /// <param name="Unreachable">The names of the active nodes that do not answer this one.</param>
     public sealed record Node(
-        string Name, string Address, string Status, string? Version, decimal? StartedAt, long? RulesVersion, long? Buckets, NodeStorage? Storage)
+        string Name, string Address, string Status, string? Version, decimal? StartedAt, long? RulesVersion, long? Buckets, NodeStorage? Storage,
+        IEnumerable<string>? Unreachable)
     {
         /// <summary>Creates the body of a node.</summary>
         public static Node Of(NodeStatus node) => new(
@@ -142,7 +144,8 @@ internal static partial class Bodies
             node.Details is { } details ? Seconds.Of(details.StartedAt) : null,
             node.Details?.RulesVersion,
             node.Details?.Buckets,
-            node.Details?.Storage is { } storage ? new(storage.Writes, storage.Errors, Percentiles.Of(storage.Latencies).P99, storage.Problem) : null);
+            node.Details?.Storage is { } storage ? new(storage.Writes, storage.Errors, Percentiles.Of(storage.Latencies).P99, storage.Problem) : null,
+            node.Details?.Unreachable);
     }
 
     /// <summary>The writes of a node to its storage in the last 10 minutes.</summary>

@@ -13,6 +13,15 @@ internal interface ISiloAgent : IGrainService
     [Alias("Goodbye")]
     Task GoodbyeAsync(SiloAddress silo);
 
+    /// <summary>Makes this silo pass a goodbye on to silos that the leaving one has not reached.</summary>
+    /// <returns>True.</returns>
+    [Alias("PassGoodbye")]
+    Task<bool> PassGoodbyeAsync(SiloAddress silo, SiloAddress[] listeners);
+
+    /// <summary>Finds out whether the store works for this silo.</summary>
+    [Alias("CheckStore")]
+    Task<bool> CheckStoreAsync();
+
     /// <inheritdoc cref="HandOver.HearStop"/>
     [Alias("AnnounceStop")]
     Task<bool> AnnounceStopAsync(SiloAddress silo);

@@ -82,6 +82,20 @@ internal sealed class SiloAgents(
         }
     }
 
+    /// <summary>Tells silos that another one has said goodbye.</summary>
+    /// <returns>Those that have confirmed it.</returns>
+    public async Task<SiloAddress[]> TellGoodbyeAsync(SiloAddress leaving, SiloAddress[] listeners, CancellationToken cancellationToken)
+    {
+        var haveHeard = await AskAsync(listeners, CallAsync, cancellationToken).ConfigureAwait(false);
+        return [.. listeners.Where((_, i) => haveHeard[i])];
+
+        async Task<bool> CallAsync(ISiloAgent agent)
+        {
+            await agent.GoodbyeAsync(leaving).ConfigureAwait(false);
+            return true;
+        }
+    }
+
     /// <summary>Whether at least one of these silos answers within a second.</summary>
     public async Task<bool> IsAnyAliveAsync(IEnumerable<SiloAddress> silos, CancellationToken cancellationToken) =>
         Array.Exists(await AskVersionsAsync(silos, cancellationToken).ConfigureAwait(false), version => version is not null);

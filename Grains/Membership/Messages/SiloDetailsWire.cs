@@ -35,6 +35,14 @@ internal sealed record SiloDetailsWire(
     [Id(10)]
     public long? Heartbeats { get; init; }
 
+    /// <summary>The active hosts that do not answer the silo; null from version 0.4.0.</summary>
+    [Id(11)]
+    public SiloAddress[]? Unreachable { get; init; }
+
+    /// <summary>The hosts that have just answered it, and are not about to stop; null from version 0.4.0.</summary>
+    [Id(12)]
+    public SiloAddress[]? Reached { get; init; }
+
     /// <summary>Converts the wire form to the details of a node.</summary>
     public NodeDetails ToDetails() => new(
         Version,
@@ -42,5 +50,8 @@ internal sealed record SiloDetailsWire(
         RulesVersion,
         Buckets,
         new(Writes, WriteErrors, WriteLatencies) { Problem = StorageProblem },
-        [.. Peers.Select((name, i) => new PeerStatus(name, PeersBehind[i]))]);
+        [.. Peers.Select((name, i) => new PeerStatus(name, PeersBehind[i]))])
+    {
+        Unreachable = Array.ConvertAll(Unreachable ?? [], silo => silo.ToParsableString()),
+    };
 }

@@ -37,12 +37,12 @@ internal sealed class MemberWatch(
         if (table is RestoringMembershipTable)
         {
             _loops.Repeat("The check for lost writes", () => TimeSpan.FromSeconds(1), CheckAsync);
-            _loops.Repeat("The heartbeat in the store", () => timing.Value.SignInterval, GiveSignAsync);
+            _loops.Repeat("The heartbeat in the store", () => timing.Value.SignInterval, TryGiveSignAsync);
         }
     }
 
     /// <summary>See <see cref="RollCall"/>. A sign is also a write, which an old primary refuses even while no bucket writes.</summary>
-    private async Task GiveSignAsync()
+    public async Task<bool> TryGiveSignAsync()
     {
         var sign = new MembershipEntry { SiloAddress = self.SiloAddress, IAmAliveTime = context.RealTime.GetUtcNow().UtcDateTime };
         var writing = table.UpdateIAmAliveAsync(sign, _loops.Stopping);
@@ -51,6 +51,8 @@ internal sealed class MemberWatch(
         {
             circuit.Heartbeats++;
         }
+
+        return writing.IsCompletedSuccessfully;
     }
 
     /// <summary>Reading the table repairs it. The rules are checked after a repair by any silo, after an outage, and now and then for a quick failover.</summary>

@@ -24,7 +24,8 @@ public sealed class OwnerCircuitsTests : IDisposable
             Interlocked.Increment(ref _asked);
             return new ValueTask<bool>(answer);
         });
-        _circuits = new(Fake.Of<IGrainFactory>(_ => cluster), _time, NullLogger<OwnerCircuits>.Instance);
+        var owners = new ShardOwners(Fake.Of<IGrainFactory>(_ => throw new TimeoutException("No silo lists the shards.")), _time);
+        _circuits = new(Fake.Of<IGrainFactory>(_ => cluster), owners, _time, NullLogger<OwnerCircuits>.Instance);
     }
 
     public void Dispose() => _circuits.Dispose();

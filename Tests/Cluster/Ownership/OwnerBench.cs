@@ -45,7 +45,7 @@ internal sealed class OwnerBench : IActivation, IAsyncDisposable
             .AddSingleton(services => new ThrottleInstruments(services))
             .AddSingleton<SiloLife>().AddSingleton<SiloContext>().AddSingleton<HostMembership>().AddSingleton<ClusterLosses>()
             .AddSingleton<BucketRoom>().AddSingleton<OwnedBuckets>().AddSingleton<IdleBuckets>().AddSingleton<Presumptions>()
-            .AddSingleton(services => ActivatorUtilities.CreateInstance<BucketContext>(services, new HandOver(null!, null!, null!)))
+            .AddSingleton(services => ActivatorUtilities.CreateInstance<BucketContext>(services, new HandOver(null!, null!, null!, null!)))
             .BuildServiceProvider();
         Owner = new(_services.GetRequiredService<BucketContext>(), this);
         Owner.Tenancy.TryBegin();

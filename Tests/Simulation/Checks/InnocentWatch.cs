@@ -6,13 +6,11 @@ using Throttle.Tests.Simulation.Stories;
 
 namespace Throttle.Tests.Simulation.Checks;
 
-/// <summary>Checks the lower bound: a bucket refuses a client below its limit only if it fails closed, and its shard was lost.</summary>
+/// <summary>Checks the lower bound: a bucket refuses a client below its limit only if it fails closed, and its shard was just lost.</summary>
 /// <param name="cluster">The cluster.</param>
 /// <param name="firstFault">The instant of the first fault other than a stop.</param>
 internal sealed class InnocentWatch(Cluster cluster, long firstFault)
 {
-    private readonly HashSet<string> _keysBeforeFaults = new(StringComparer.Ordinal);
-
     // The instant at which the last request of each bucket has ended for its caller.
     private readonly Dictionary<string, long> _endedAt = new(StringComparer.Ordinal);
 
@@ -37,10 +35,6 @@ internal sealed class InnocentWatch(Cluster cluster, long firstFault)
         _endedAt[bucket] = long.MaxValue;
         var reply = await asking;
         _endedAt[bucket] = cluster.Timeline.Now;
-        if (reply.IsGranted && cluster.Timeline.Now < firstFault && !ask.Rule.IsPersisted())
-        {
-            _keysBeforeFaults.Add(ask.Key);
-        }
 
         // A caller with an inline limit gets the failure, and decides by itself.
         var isExcused = reply.Error is null
@@ -69,12 +63,18 @@ internal sealed class InnocentWatch(Cluster cluster, long firstFault)
             return false;
         }
 
-        var now = cluster.Timeline.Now;
-        var isLost = cluster.Losses.Exists(loss => loss.Hits(ask.Rule.Id, ask.Key, 0, now));
-
         // Here, a shard opens with its first key.
         // Before that, a stop whose goodbye was lost cannot be told from a crash that has hit the shard.
-        return isLost || (now >= firstFault && !_keysBeforeFaults.Contains(ask.Key));
+        var doubtful = cluster.Stops.Where(_ => cluster.Timeline.Now >= firstFault);
+        return cluster.Losses.Concat(doubtful).Any(loss => loss.MayHaveHad(ask.Rule.Id, ask.Key) && MayLast(loss, ask));
+    }
+
+    /// <summary>A presumption lasts for one refill, by the time of the silo that has noticed the death last.</summary>
+    private bool MayLast(Loss loss, AskInnocently ask)
+    {
+        var noticedAt = loss.Silo.DeathsNoticedAt.DefaultIfEmpty(ask.At).Max();
+        var timeBehind = (2 * cluster.MostClockOffset) + cluster.Freezes.Sum(freeze => freeze.For);
+        return ask.At <= noticedAt + ask.Rule.Limit.RefillTicks + timeBehind;
     }
 
     /// <summary>A call whose answer was lost is sent again. Under a limit without a burst, its own first copy then refuses it.</summary>

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Core;
+using Orleans.Runtime.Placement;
 using Orleans.Serialization.Invocation;
 using Orleans.Storage;
 
@@ -14,6 +15,7 @@ internal sealed class Activation : IGrainContext, IWorkItemScheduler, IDisposabl
     private readonly CancellationTokenSource _starting = new();
     private int _running;
     private bool _isMigrating;
+    private SiloAddress? _hint;
     private DeactivationReason? _reason;
     private CancellationToken _patience;
 
@@ -128,6 +130,7 @@ internal sealed class Activation : IGrainContext, IWorkItemScheduler, IDisposabl
     public void Migrate(Dictionary<string, object>? requestContext, CancellationToken cancellationToken = default)
     {
         _isMigrating = true;
+        _hint = requestContext?.GetValueOrDefault(IPlacementDirector.PlacementHintKey) as SiloAddress;
         Deactivate(new(DeactivationReasonCode.Migrating, "Migration was requested."), cancellationToken);
     }
 
@@ -213,7 +216,7 @@ internal sealed class Activation : IGrainContext, IWorkItemScheduler, IDisposabl
         try
         {
             await ((IGrainBase)GrainInstance!).OnDeactivateAsync(reason, _patience).WaitAsync(_patience);
-            isMoved = _isMigrating && !_patience.IsCancellationRequested && await Silo.MoveAsync(this);
+            isMoved = _isMigrating && !_patience.IsCancellationRequested && await Silo.MoveAsync(this, _hint);
         }
         catch (Exception e)
         {

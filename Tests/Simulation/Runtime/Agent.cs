@@ -5,6 +5,7 @@ using Throttle.Core.Usage;
 using Throttle.Grains.Hosting;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Membership;
+using Throttle.Grains.Outages;
 using Throttle.Grains.Ownership;
 using Throttle.Grains.Queues;
 using Throttle.Grains.Regions;
@@ -20,13 +21,22 @@ namespace Throttle.Tests.Simulation.Runtime;
 internal sealed class Agent(
     ClusterLosses losses, ClockWatch clock, ClusterRules rules, OwnedBuckets buckets, BatchAnswers answers, ShardHomes homes, SiloReports reports,
     RegionReporter region, HandOver handOver, QueueMemory queues, ShardHost host,
-    SiloMemory memory, TwinGuard twins, LateReplies late) : ISiloAgent
+    SiloMemory memory, TwinGuard twins, LateReplies late, SiloAgents agents, StoreComparison store, FaultWatch faults) : ISiloAgent
 {
     public Task GoodbyeAsync(SiloAddress silo)
     {
         losses.HearGoodbye(silo);
+        faults.OpenCircuits();
         return Task.CompletedTask;
     }
+
+    public async Task<bool> PassGoodbyeAsync(SiloAddress silo, SiloAddress[] listeners)
+    {
+        await agents.TellGoodbyeAsync(silo, listeners, CancellationToken.None);
+        return true;
+    }
+
+    public Task<bool> CheckStoreAsync() => store.WorksAsync();
 
     public Task<bool> AnnounceStopAsync(SiloAddress silo) => Task.FromResult(handOver.HearStop(silo));
 

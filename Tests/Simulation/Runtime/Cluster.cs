@@ -28,6 +28,9 @@ internal sealed class Cluster
         InlineOnError = timeline.Fate.Happens("inline limits fail closed", 500) ? OnError.Deny : OnError.Allow;
     }
 
+    /// <summary>A silo has stopped because of a fault.</summary>
+    public event Action<Silo>? Left;
+
     public Timeline Timeline { get; }
 
     public RuleSet FirstRules { get; }
@@ -80,6 +83,9 @@ internal sealed class Cluster
     public List<(string GrainKey, long At)> CrashedBuckets { get; } = [];
 
     public List<Loss> Losses { get; } = [];
+
+    /// <summary>The clean stops. A silo that misses the goodbye takes one for a loss of the shards that had not opened yet.</summary>
+    public List<Loss> Stops { get; } = [];
 
     /// <summary>Whether the silos have the settings of a server with a store, unlike those of an application.</summary>
     public bool IsOfServers { get; }
@@ -193,6 +199,48 @@ internal sealed class Cluster
         DeclareDeadLater(silo, FoundByConnections);
     }
 
+    /// <summary>Stops a silo because of a fault.</summary>
+    public void Leave(Silo silo)
+    {
+        if (!silo.IsStopping)
+        {
+            _ = Timeline.WatchAsync(LeaveAsync());
+        }
+
+        async Task LeaveAsync()
+        {
+            await silo.StopAsync();
+            Left?.Invoke(silo);
+        }
+    }
+
+    /// <summary>Ends the process of a silo after its stop. If it cannot write its row, the others find out after a while.</summary>
+    public void EndStop(Silo silo)
+    {
+        Stops.Add(new(silo, Timeline.Now, FindShardsBeside(silo)));
+        if (Network.LacksStorage(silo.Name))
+        {
+            DeclareDeadLater(silo, FoundByConnections);
+        }
+        else
+        {
+            SetStatus(silo, SiloStatus.Dead);
+        }
+
+        silo.Crash();
+    }
+
+    /// <summary>Whether a new silo could write its row, and would reach all active ones. Orleans lets no other one join.</summary>
+    public bool MayJoin(string machine) =>
+        !Network.LacksStorage(machine) && !Alive.Any(other => Network.IsBroken(machine, other.Name));
+
+    /// <summary>Breaks the link between two machines. Orleans declares one dead only while no third silo reaches both.</summary>
+    public void BreakLink(string one, string other)
+    {
+        Network.BreakLink(one, other);
+        LookAtLink(one, other);
+    }
+
     /// <summary>Ends a silo that was declared dead. It may have taken shards since, from a host that had not heard of that yet.</summary>
     public void EndDeclaredDead(Silo silo)
     {
@@ -301,11 +349,27 @@ internal sealed class Cluster
     {
         if (!Losses.Exists(loss => loss.Silo == silo))
         {
-            var others = Alive.Where(other => other != silo && Members.GetSiloStatus(other.Address) != SiloStatus.Dead);
-            var open = others.SelectMany(other => other.Get<OwnedBuckets>().Shards.All).Where(shard => shard.State == ShardState.Open);
-            Losses.Add(new(silo, Timeline.Now, [.. open.Select(shard => shard.Number)]));
+            Losses.Add(new(silo, Timeline.Now, FindShardsBeside(silo)));
         }
     }
+
+    private HashSet<int> FindShardsBeside(Silo silo)
+    {
+        var others = Alive.Where(other => other != silo && Members.GetSiloStatus(other.Address) != SiloStatus.Dead);
+        var open = others.SelectMany(other => other.Get<OwnedBuckets>().Shards.All).Where(shard => shard.State == ShardState.Open);
+        return [.. open.Select(shard => shard.Number)];
+    }
+
+    private void LookAtLink(string one, string other) => Timeline.Add(Timeline.Now + FoundByProbes.Most, "Orleans probes the link", () =>
+    {
+        var members = Alive.Where(silo => Members.GetSiloStatus(silo.Address) == SiloStatus.Active && !Network.IsCutOff(silo)).ToArray();
+        if (members is [var first, var second] && !Network.AreConnected(first, second))
+        {
+            CutOff(second);
+        }
+
+        LookAtLink(one, other);
+    });
 
     private void Tell(Silo silo)
     {
@@ -320,7 +384,11 @@ internal sealed class Cluster
         Timeline.Now + Timeline.Fate.Between($"{silo} is found dead", after.Least, after.Most), $"the others look for {silo}", () =>
         {
             var isPaused = silo.PausedUntil > Timeline.Now;
-            if (!silo.IsAlive || Network.IsCutOff(silo) || isPaused)
+            if (Network.IsStorageDown)
+            {
+                DeclareDeadLater(silo, FoundByConnections);
+            }
+            else if (!silo.IsAlive || Network.IsCutOff(silo) || isPaused)
             {
                 Timeline.Note($"the others declare {silo} dead");
                 if (silo.IsAlive)

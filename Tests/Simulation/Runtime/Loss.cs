@@ -10,5 +10,7 @@ internal sealed record Loss(Silo Silo, long At, HashSet<int> KeptShards)
 {
     /// <summary>Whether the silo may have had a key, and has ended or run beside its successor in an interval.</summary>
     public bool Hits(string owner, string key, long begin, long end) =>
-        At <= end && (Silo.EndedAt ?? end) >= begin && !KeptShards.Contains(ShardNumber.Of(owner, key));
+        At <= end && (Silo.EndedAt ?? end) >= begin && MayHaveHad(owner, key);
+
+    public bool MayHaveHad(string owner, string key) => !KeptShards.Contains(ShardNumber.Of(owner, key));
 }

@@ -6,6 +6,8 @@ internal sealed class Network(Cluster cluster)
     private const long Microsecond = TimeSpan.TicksPerMicrosecond;
     private readonly HashSet<string> _cutOff = new(StringComparer.Ordinal);
     private readonly HashSet<string> _cutRegions = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _withoutStorage = new(StringComparer.Ordinal);
+    private readonly HashSet<(string, string)> _brokenLinks = [];
     private int _latePerMille;
 
     /// <summary>How many of 1000 messages are lost.</summary>
@@ -23,6 +25,20 @@ internal sealed class Network(Cluster cluster)
 
     /// <summary>Whether messages have ever been late.</summary>
     public bool WasLate { get; private set; }
+
+    /// <summary>Whether no silo reaches storage or the list of members.</summary>
+    public bool IsStorageDown { get; set; }
+
+    /// <summary>Keeps all silos with this name from storage and the list of members.</summary>
+    public void CutFromStorage(string machine) => _withoutStorage.Add(machine);
+
+    /// <summary>Whether a machine cannot write its row into the list of members, although it reaches other silos.</summary>
+    public bool LacksStorage(string machine) => IsStorageDown || _withoutStorage.Contains(machine);
+
+    /// <summary>Keeps all silos with these names from each other.</summary>
+    public void BreakLink(string one, string other) => _brokenLinks.UnionWith([(one, other), (other, one)]);
+
+    public bool IsBroken(string one, string other) => _brokenLinks.Contains((one, other));
 
     /// <summary>Cuts a silo off from the other silos, or connects it again. Some programs beside the cluster still reach it.</summary>
     public void CutOff(Silo silo, bool isCutOff)
@@ -43,14 +59,15 @@ internal sealed class Network(Cluster cluster)
     public void CutOff(string region, bool isCutOff) => _ = isCutOff ? _cutRegions.Add(region) : _cutRegions.Remove(region);
 
     /// <summary>Whether a silo reaches storage and the list of members. Some silos that are cut off from the others still do.</summary>
-    public bool ReachesStorage(Silo silo) => !IsCutOff(silo) || silo.KeepsStorage || Fate.Mix(2, $"{silo.Address}") % 2 == 0;
+    public bool ReachesStorage(Silo silo) =>
+        !LacksStorage(silo.Name) && (!IsCutOff(silo) || silo.KeepsStorage || Fate.Mix(2, $"{silo.Address}") % 2 == 0);
 
     /// <summary>Whether two processes can reach each other.</summary>
     public bool AreConnected(Node one, Node other) =>
         one == other || (!IsBetweenCut(one, other) && (one, other) switch
         {
             (RegionServer, RegionServer) => true,
-            (Silo a, Silo b) => !IsCutOff(a) && !IsCutOff(b),
+            (Silo a, Silo b) => !IsCutOff(a) && !IsCutOff(b) && !IsBroken(a.Name, b.Name),
             (Silo a, var client) => !IsCutOff(a) || Fate.Mix(1, a.Name + client.Name) % 2 == 0,
             (var client, Silo b) => AreConnected(b, client),
             _ => false,

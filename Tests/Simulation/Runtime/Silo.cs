@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Orleans.Placement;
 using Orleans.Runtime.Placement;
+using Throttle.Grains;
 using Throttle.Grains.Membership;
 using Throttle.Grains.Shards;
 using Throttle.Grains.Snapshots;
@@ -47,6 +48,9 @@ internal sealed class Silo : Node, IGrainContextAccessor, IPlacementContext
     /// <summary>The keys of the grains that were ever activated here, or were sent here by a move.</summary>
     public HashSet<string> Received { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>The instants at which silos first saw this one as dead.</summary>
+    public List<long> DeathsNoticedAt { get; } = [];
+
     SiloAddress IPlacementContext.LocalSilo => Address;
 
     SiloStatus IPlacementContext.LocalSiloStatus => Members.CurrentSnapshot.GetSiloStatus(Address);
@@ -66,7 +70,7 @@ internal sealed class Silo : Node, IGrainContextAccessor, IPlacementContext
             part.Participate(Lifecycle);
         }
 
-        Subscribe(ServiceLifecycleStage.BecomeActive, () => Cluster.SetStatus(this, SiloStatus.Active), _ => Cluster.SetStatus(this, SiloStatus.ShuttingDown));
+        Subscribe(ServiceLifecycleStage.BecomeActive, () => Cluster.SetStatus(this, SiloStatus.Active), ShutDownAsync);
         Subscribe(ServiceLifecycleStage.GrainDeactivation, () => { }, DeactivateAllAsync);
         try
         {
@@ -91,14 +95,22 @@ internal sealed class Silo : Node, IGrainContextAccessor, IPlacementContext
             await service.StopAsync(patience.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        await Lifecycle.StopAsync(patience.Token);
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, Get<SiloLife>().WithoutTable);
+        await Lifecycle.StopAsync(ending.Token);
         if (!Get<SiloStop>().IsClean)
         {
             Cluster.LoseMemoryOf(this);
         }
 
-        Cluster.SetStatus(this, SiloStatus.Dead);
-        Crash();
+        Cluster.EndStop(this);
+    }
+
+    /// <summary>Stops the silo after the time in which its load balancer notices, unless it stops or ends by then.</summary>
+    public void LeaveLater()
+    {
+        _isReady = false;
+        var delay = Cluster.Timeline.Fate.Between("drain delay", 0, 5 * TimeSpan.TicksPerSecond);
+        After(delay, "stops because of a fault", () => Cluster.Leave(this));
     }
 
     /// <summary>Learns about the members. A silo that was declared dead ends itself.</summary>
@@ -109,9 +121,15 @@ internal sealed class Silo : Node, IGrainContextAccessor, IPlacementContext
             return;
         }
 
+        var before = Members.CurrentSnapshot;
         Members.See(snapshot);
         foreach (var member in snapshot.Members.Values.Where(member => member.Status == SiloStatus.Dead))
         {
+            if (before.Members.GetValueOrDefault(member.SiloAddress)?.Status != SiloStatus.Dead)
+            {
+                Cluster.Find(member.SiloAddress)!.DeathsNoticedAt.Add(Cluster.Timeline.Now);
+            }
+
             Calls.BreakOff(member.SiloAddress);
         }
 
@@ -189,11 +207,12 @@ internal sealed class Silo : Node, IGrainContextAccessor, IPlacementContext
 
     IReadOnlyDictionary<ushort, SiloAddress[]> IPlacementContext.GetCompatibleSilosWithVersions(PlacementTarget target) => throw new NotSupportedException();
 
-    /// <summary>Moves an activation to the silo on which it would now be created.</summary>
+    /// <summary>Moves an activation to the silo of a hint, or else to the one on which it would now be created.</summary>
     /// <returns>Whether it has moved.</returns>
-    public async Task<bool> MoveAsync(Activation activation)
+    public async Task<bool> MoveAsync(Activation activation, SiloAddress? hint)
     {
-        if (await PlaceAsync(activation.GrainId) is not { } target || target == this)
+        var target = hint is not null && Members.Active.Contains(hint) ? Cluster.Find(hint) : await PlaceAsync(activation.GrainId);
+        if (target is null || target == this)
         {
             return false;
         }
@@ -256,11 +275,16 @@ internal sealed class Silo : Node, IGrainContextAccessor, IPlacementContext
         Cluster.Router.Answer(this, call, await request.Invoke());
     }
 
-    private void Subscribe(int stage, Action start, Action<CancellationToken> stop) => Subscribe(stage, start, token =>
+    /// <summary>Orleans tries to write the status until the time of the stop is over.</summary>
+    private async Task ShutDownAsync(CancellationToken patience)
     {
-        stop(token);
-        return Task.CompletedTask;
-    });
+        while (Cluster.Network.LacksStorage(Name))
+        {
+            await Task.Delay(TimeSpan.FromSeconds(1), Clock, patience);
+        }
+
+        Cluster.SetStatus(this, SiloStatus.ShuttingDown);
+    }
 
     private void Subscribe(int stage, Action start, Func<CancellationToken, Task> stop) => Lifecycle.Subscribe(
         Name,

@@ -31,6 +31,11 @@ internal static class SiloServices
         services.AddKeyedSingleton<IGrainStorage>("throttle", new NodeStorage(silo));
         services.AddSingleton<Func<SiloAddress, ISiloAgent>>(address => silo.Grains.GetGrain<ISiloAgent>(AgentOf(address)));
         services.AddSingleton<ISiloAgent, Agent>();
+        if (silo.Cluster.IsOfServers)
+        {
+            services.AddSingleton<IServerSteps>(new ServerSteps(silo));
+        }
+
         services.AddSingleton<IWorkProcessor>(new Worker(silo));
         if (silo.Cluster.Regions.Length > 0)
         {

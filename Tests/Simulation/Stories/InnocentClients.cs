@@ -54,6 +54,12 @@ internal static class InnocentClients
             }
         }
 
+        // By now, the presumption after an early loss is over.
+        for (var at = Story.FaultsEnd; at < Story.End - (20 * Second); at += 4 * Second)
+        {
+            yield return new AskInnocently(at, Story.Programs[0], Rules[0], $"latecomer-{at / Second}", IsInline: false);
+        }
+
         AskInnocently Ask(long at, int rule, string key)
         {
             var caller = callers[fate.Between("innocent caller", 0, callers.Length - 1)];

@@ -1,5 +1,7 @@
 using System.Globalization;
+using Throttle.Client;
 using Throttle.Grains.Membership;
+using Throttle.Grains.Outages;
 using Throttle.Grains.Snapshots;
 using Throttle.Tests.Simulation.Checks;
 using Throttle.Tests.Simulation.Runtime;
@@ -24,7 +26,7 @@ internal sealed class Run
             Regions = story.Regions,
             IsByMessage = story.IsByMessage,
             Mode = story.Mode,
-            OpensUnusedShards = story.Seed % 8 == 3,
+            OpensUnusedShards = story.Seed % 8 == 3 || story.Steps.Any(step => step is ExpectAnswers),
             HasPlainCache = story.HasPlainCache,
             MaxQueuedBytes = story.MaxQueuedBytes,
         };
@@ -32,8 +34,9 @@ internal sealed class Run
         var inline = RuleChoice.OfCalls(story.CallLimits[0]) with { OnError = Cluster.InlineOnError };
         Innocents = new(Cluster, story.Steps.FirstOrDefault(step => step is Fault and not StopSilo)?.At ?? long.MaxValue);
         Cluster.Router.Handled += Innocents.NoteRun;
+        Cluster.Left += Replace;
         (Observer, Ledger, Slots) = (new([.. story.Rules.Rules, inline], Cluster), new(), new(story.Rules, Cluster));
-        var mayLose = story.Steps.Any(step => step is Fault and not (StopSilo or BreakStorage or BreakHandover { IsHarmless: true }));
+        var mayLose = story.Steps.Any(step => step is Fault fault && fault is not BreakStorage && !KeepsMemory(fault));
         Work = story.Rules.Rules.Where(rule => rule.Deliver is not null)
             .ToDictionary(rule => rule.Id, rule => new WorkWatch(rule, Cluster, mayLose), StringComparer.Ordinal);
     }
@@ -50,6 +53,9 @@ internal sealed class Run
 
     /// <summary>The watch of each rule of queued work.</summary>
     public Dictionary<string, WorkWatch> Work { get; }
+
+    /// <summary>The promises that steps have found broken.</summary>
+    public List<string> Violations { get; } = [];
 
     /// <summary>Runs a story to its end.</summary>
     /// <param name="story">The story.</param>
@@ -79,12 +85,21 @@ internal sealed class Run
     /// <summary>Returns a silo that runs and takes part in the cluster.</summary>
     public Silo? SiloAt(string name) => Find(name) is Silo silo && silo.Members.Active.Contains(silo.Address) && !Cluster.Network.IsCutOff(silo) ? silo : null;
 
-    /// <summary>Starts a silo, unless one with this name runs.</summary>
+    /// <summary>Starts a silo as soon as it can join, unless one with this name runs.</summary>
     public void Start(string silo)
     {
-        if (Find(silo) is null)
+        if (Find(silo) is not null)
+        {
+            return;
+        }
+
+        if (Cluster.MayJoin(silo))
         {
             _nodes[silo] = Cluster.Start(silo);
+        }
+        else
+        {
+            After(5 * TimeSpan.TicksPerSecond, $"{silo} tries to join again", () => Start(silo));
         }
     }
 
@@ -164,6 +179,9 @@ internal sealed class Run
     /// <summary>Notes that something has happened, for the summary of a run.</summary>
     public void Count(string kind) => _happened[kind] = _happened.GetValueOrDefault(kind) + 1;
 
+    private static bool KeepsMemory(Fault fault) =>
+        fault is StopSilo or BreakHandover { IsHarmless: true } or LoseStore or BreakLink or StoreOutage;
+
     /// <summary>Asks for every key. Nobody has asked for so long that all buckets are full again.</summary>
     private void CheckRecovery()
     {
@@ -191,7 +209,7 @@ internal sealed class Run
 
     private string[] Judge() => Cluster.Timeline.Error is { } error
         ? [$"{Outcome.Failed} {error}"]
-        : [.. Observer.Judge(), .. Innocents.Violations, .. Ledger.Judge(), .. Slots.Judge(),
+        : [.. Violations, .. Observer.Judge(), .. Innocents.Violations, .. Ledger.Judge(), .. Slots.Judge(),
             .. Work.Values.SelectMany(work => work.Judge()), .. JudgeStops(), .. JudgeOwners()];
 
     /// <summary>Storage keeps a second owner from granting too much, so only its conflicts show that there was one.</summary>
@@ -203,7 +221,7 @@ internal sealed class Run
     private IEnumerable<string> JudgeStops()
     {
         var faults = _story.Steps.OfType<Fault>();
-        if (!faults.All(fault => fault is StopSilo or CrashRegion or CutOffRegion or BreakHandover { IsHarmless: true }))
+        if (!faults.All(fault => KeepsMemory(fault) || fault is CrashRegion or CutOffRegion))
         {
             return [];
         }
@@ -213,8 +231,45 @@ internal sealed class Run
             .Select(silo => $"{silo} counts a loss, although silos have only joined or stopped");
     }
 
+    /// <summary>Starts a silo that has left again. Only a fault of its own may have made it leave.</summary>
+    private void Replace(Silo silo)
+    {
+        Count("Leave");
+        var mayLeave = _story.Steps.Any(step => step is LoseStore or BreakLink or DisturbNetwork or BreakStorage or CutOffSilo);
+        var mayLeaveAgain = _story.Steps.Count(step => step is Fault) > 1 || !_story.Steps.Any(step => step is LoseStore or BreakLink);
+        if (!mayLeave || (_happened["Leave"] > 1 && !mayLeaveAgain))
+        {
+            Violations.Add($"{silo} leaves at {Seconds(Cluster.Timeline.Now)}, although no other silo does better");
+        }
+
+        After(TimeSpan.TicksPerSecond, $"a new silo starts as {silo.Name}", () => Start(silo.Name));
+    }
+
+    /// <summary>The supervisor of an application checks its health, and stops it when that fails.</summary>
+    private void Supervise() => After(2 * TimeSpan.TicksPerSecond, "the supervisor looks", () =>
+    {
+        foreach (var silo in Cluster.Alive.Where(silo => Ready(silo.Name) is not null))
+        {
+            if (silo.Get<FaultWatch>().Fault is not null)
+            {
+                Cluster.Leave(silo);
+            }
+            else if (Cluster.Network.LacksStorage(silo.Name))
+            {
+                Watch(silo.Get<IStorageProbe>().CheckAsync(CancellationToken.None));
+            }
+        }
+
+        Supervise();
+    });
+
     private void Begin()
     {
+        if (!Cluster.IsOfServers)
+        {
+            Supervise();
+        }
+
         Array.ForEach(_story.FirstSilos, Start);
         Array.ForEach(_story.Regions, StartRegion);
         foreach (var name in Story.Programs)

@@ -23,7 +23,7 @@ internal sealed class StoryWriter
     private StoryWriter(ulong seed, SiloMode mode)
     {
         // The scenes need all silos.
-        var startsAlone = mode != SiloMode.Awake && seed % 10 is not (0 or 3 or 4 or 5 or 7 or 9);
+        var startsAlone = mode != SiloMode.Awake && seed % 10 is not (0 or 3 or 4 or 5 or 6 or 7 or 9);
         (_firstSilos, _callers) = startsAlone ? (Story.Silos[..1], [.. AllCallers, .. Enumerable.Repeat(Story.Silos[0], 5)]) : (Story.Silos, AllCallers);
         _fate = new(seed);
         _regions = _fate.Between("regions", 0, 9) switch
@@ -60,7 +60,7 @@ internal sealed class StoryWriter
         var (requests, fate) = ((int)writer._fate.Between("requests", 500, 1500), writer._fate);
 
         // Any other fault would excuse a loss in overlapping stops, so half of those stories have none. Nor have some with joins.
-        var isCalm = seed % 20 is 3 or 4 or 7 or 9 || (writer._regions.Length > 0 && fate.Happens("only regions fail", 500))
+        var isCalm = seed % 20 is 3 or 4 or 6 or 7 or 9 || (writer._regions.Length > 0 && fate.Happens("only regions fail", 500))
             || (mode != SiloMode.Awake && seed % 10 == 1);
         writer.Add(isCalm ? 0 : (int)fate.Between("faults", 1, 6), _ => writer.Fault());
         writer.Add(requests, _ => writer.Request());
@@ -106,7 +106,7 @@ internal sealed class StoryWriter
     }
 
     /// <summary>
-    /// Some stories have a second owner, a broken handover or several stops. By the number of the seed, any range has all scenes.
+    /// Some stories have a second owner, a broken handover, several stops or a partial fault. By the number of the seed, any range has all scenes.
     /// </summary>
     private void AddScene(ulong seed) => _steps.AddRange((seed % 10) switch
     {
@@ -116,6 +116,7 @@ internal sealed class StoryWriter
         7 when seed % 40 == 27 => SurgingRollout.Write(_fate),
         7 => OverlappingStops.Write(_fate, _rules.Rules.Take(RuleChoice.Varied)),
         5 => new SecondOwner(_fate).DuringACut(),
+        6 => PartialFaults.Write(_fate, isAlone: seed % 20 == 6),
         _ => [],
     });
 
