@@ -45,7 +45,10 @@ public static class ThrottleServiceCollectionExtensions
         where TBuilder : IHttpClientBuilder => ThrottleHttpClients.AddThrottle(client, configure);
 
     /// <summary>Adds a health check of the registered <see cref="IThrottle"/>, whatever its engine; see <see cref="IThrottle.CheckHealthAsync"/>.</summary>
-    /// <remarks>The in-process engine is degraded for a minute after a new key has found no room.</remarks>
+    /// <remarks>
+    /// Each warning that a server has in <c>/health/ready</c> makes it degraded. It is unhealthy, whatever <paramref name="failureStatus"/>
+    /// says, if this silo has a lasting fault that the others do not have. Replace the process then.
+    /// </remarks>
     /// <param name="checks">The application's health checks.</param>
     /// <param name="name">The name in the report.</param>
     /// <param name="failureStatus">The status in an outage. It is degraded by default, because the application still answers by <c>on-error</c>.</param>

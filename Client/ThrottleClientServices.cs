@@ -12,6 +12,7 @@ using Throttle.Client.Usage;
 using Throttle.Core;
 using Throttle.Core.Audit;
 using Throttle.Core.Certificates;
+using Throttle.Core.Engine;
 using Throttle.Core.Idempotency;
 using Throttle.Core.Inline;
 using Throttle.Core.Queues;
@@ -101,6 +102,7 @@ public static class ThrottleClientServices
         services.TryAddSingleton<ClusterCircuit>();
         services.TryAddSingleton<UsageReporter>();
         services.TryAddSingleton<ClusterThrottle>();
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IHealthWarning, RulesHealth>());
 
         // Without a hosted service, prefetched permits would not go back when the silo stops.
         var withoutPrefetch = Options.Create(new ThrottleClientOptions { MaxPrefetch = 0 });

@@ -100,7 +100,7 @@ internal sealed partial class SiloContext(
     /// <summary>Logs each failure in full. Callers receive only its reason and its id.</summary>
     public FailureLog Failures { get; } = new((failure, whose, thrown) => LogFailed(new BucketLog(log, TimeProvider.System), thrown, whose, failure.Id), TimeProvider.System);
 
-    public MeasuredStorage Storage { get; } = new(SafeKeyStorage.Around(GrainStorage.Of(services)), new(clock, realTime));
+    public MeasuredStorage Storage { get; } = new(SafeKeyStorage.Around(GrainStorage.Of(services)), new(clock, realTime), realTime);
 
     [LoggerMessage(41, LogLevel.Warning, "{Whose} could not be prepared or stored (failure {Id})")]
     private static partial void LogFailed(ILogger log, Exception reason, string whose, string? id);

@@ -208,6 +208,8 @@ public static class ThrottleSiloBuilderExtensions
         services.TryAddSingleton<StoreComparison>();
         services.TryAddSingleton<FaultWatch>();
         services.TryAddSingleton<EarlyGoodbye>();
+        services.TryAddSingleton<SiloHealth>();
+        services.AddSingleton<IHealthWarning>(provider => provider.GetRequiredService<SiloHealth>());
     }
 
     /// <summary>Creates a service for which the cluster consists of the silos that host Throttle.</summary>

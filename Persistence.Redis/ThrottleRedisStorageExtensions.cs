@@ -95,7 +95,10 @@ public static class ThrottleRedisStorageExtensions
 
         var records = services.GetRequiredService<ProviderRecords>();
         var codec = services.GetRequiredService<RecordCodec>();
-        return new(records, records.Address.ToString(), StartTimeout, (rules, _) => Task.FromResult(ChooseFormat(codec, rules)));
+        return new(records, records.Address.ToString(), StartTimeout, FindFaultAsync);
+
+        async Task<string?> FindFaultAsync(RawRecord? rules, CancellationToken cancellationToken) =>
+            ChooseFormat(codec, rules) ?? await records.CheckRightsAsync().ConfigureAwait(false);
     }
 
     /// <returns>A fault that ends the start, or null.</returns>

@@ -132,6 +132,20 @@ public sealed partial class MemberOptions : IValidatableObject
     /// <summary>The address of Redis or PostgreSQL; null if the data is elsewhere.</summary>
     internal StoreAddress? Store => Redis is not null ? RedisAddress.Parse(Redis) : Postgres is not null ? PostgresAddress.Parse(Postgres) : null;
 
+    /// <summary>Reads the address of the same kind of store from a file; null if the file is missing or faulty.</summary>
+    internal StoreAddress? ReadStore(string file)
+    {
+        try
+        {
+            var text = SecretLine.Read(File.OpenRead(file));
+            return Redis is not null ? RedisAddress.Parse(text) : PostgresAddress.Parse(text);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException or FormatException)
+        {
+            return null;
+        }
+    }
+
     /// <inheritdoc/>
     public IEnumerable<ValidationResult> Validate(ValidationContext validationContext)
     {

@@ -130,6 +130,10 @@ public sealed partial class SiloEngine : IEngine, IAsyncDisposable
         }
 
         await ReachMembersAsync(certificate, context.Say, cancellationToken).ConfigureAwait(false);
+        if (context.Configuration[_member.Redis is null ? "Cluster:PostgresFile" : "Cluster:RedisFile"] is { Length: > 0 } file)
+        {
+            _store?.Address.Reread = () => _member.ReadStore(file);
+        }
 
         builder.Configuration.AddInMemoryCollection(orleans.AsEnumerable().Where(pair => pair.Value is not null));
         AddFilters(builder.Logging);

@@ -11,6 +11,7 @@ using Orleans.Storage;
 using Throttle.Client.Connections;
 using Throttle.Core.Budgets;
 using Throttle.Core.Certificates;
+using Throttle.Core.Engine;
 using Throttle.Core.Time;
 using Throttle.Grains;
 using Throttle.Grains.Membership;
@@ -175,7 +176,13 @@ internal sealed class SiloSetup(
         silo.Services.AddStore(provider =>
         {
             var check = new StoredRulesCheck(records, provider.GetRequiredService<RecordCodec>(), hasRuleFile);
-            return new(records, store?.Address.ToString() ?? "The data folder", member.JoinTimeout, check.FindFaultAsync);
+            return new(records, store?.Address.ToString() ?? "The data folder", member.JoinTimeout, FindFaultAsync);
+
+            async Task<string?> FindFaultAsync(RawRecord? rules, CancellationToken cancellationToken)
+            {
+                var missing = store is null ? null : await store.FindMissingRightsAsync().ConfigureAwait(false);
+                return missing ?? await check.FindFaultAsync(rules, cancellationToken).ConfigureAwait(false);
+            }
         });
         if (store is not null)
         {

@@ -1,7 +1,7 @@
 using Throttle.Client.Rules;
 using Throttle.Core.Certificates;
-using Throttle.Grains;
-using Throttle.Grains.Membership;
+using Throttle.Core.Engine;
+using Throttle.Grains.Outages;
 using Throttle.Grains.Storage;
 using Throttle.Server.Hosting;
 
@@ -14,10 +14,9 @@ namespace Throttle.Silo;
 /// </remarks>
 internal sealed class SiloState(
     ISiloStatusOracle silo,
-    ClusterContact contact,
+    SiloHealth health,
     ClusterRules rules,
-    IMachineClock clock,
-    IEnumerable<IHealthWarning> others,
+    IEnumerable<IHealthWarning> parts,
     IStoreHealth? store = null,
     CertificateFiles? certificate = null) : INodeState
 {
@@ -27,14 +26,7 @@ internal sealed class SiloState(
     public int NodeCount => silo.GetApproximateSiloStatuses(onlyActive: true).Count;
 
     /// <inheritdoc/>
-    public string? Warning
-    {
-        get
-        {
-            string?[] warnings = [.. others.Select(other => other.Warning), clock.Warning, certificate?.WarningAt(TimeProvider.System.GetUtcNow())];
-            return string.Join(' ', warnings.OfType<string>()) is { Length: > 0 } all ? all : null;
-        }
-    }
+    public string? Warning => parts.JoinWarnings(certificate?.WarningAt(TimeProvider.System.GetUtcNow()));
 
     /// <inheritdoc/>
     public string? NotReady
@@ -46,14 +38,9 @@ internal sealed class SiloState(
                 return $"The silo is {silo.CurrentStatus}.";
             }
 
-            if (contact.IsUnlisted)
+            if ((health.Fault ?? health.LostContact) is { } reason)
             {
-                return "The silo is missing from the membership table; restart it.";
-            }
-
-            if (contact.LostFor is { } lost)
-            {
-                return $"The silo has reached neither the list of members nor another silo for {(long)lost.TotalSeconds} s.";
+                return reason;
             }
 
             if (!rules.Ready.IsCompleted)

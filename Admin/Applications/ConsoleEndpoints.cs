@@ -6,6 +6,7 @@ using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Throttle.Core;
 using Throttle.Core.Audit;
+using Throttle.Core.Engine;
 using Throttle.Core.Queues;
 using Throttle.Core.Usage;
 using Throttle.Server.Access;
@@ -63,8 +64,9 @@ internal sealed class ConsoleEndpoints(IServiceProvider services)
     private async Task ShowReadyAsync(HttpContext context, CancellationToken cancellationToken)
     {
         var failure = await services.GetRequiredService<IThrottle>().CheckHealthAsync(cancellationToken).ConfigureAwait(false);
-        context.Response.StatusCode = failure is null ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;
-        await _health.WriteAsync(context, isReady: failure is null, failure?.ToString()).ConfigureAwait(false);
+        var reason = services.GetServices<IHealthWarning>().FindFault() ?? failure?.ToString();
+        context.Response.StatusCode = reason is null ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;
+        await _health.WriteAsync(context, isReady: reason is null, reason).ConfigureAwait(false);
     }
 
     private Task RefuseAsync(HttpContext context)

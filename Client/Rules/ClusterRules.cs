@@ -71,6 +71,9 @@ public sealed partial class ClusterRules : IRules, IDisposable
     public RuleSet Current => (_known ?? throw new InvalidOperationException(
         "The cluster's rules are not known yet: wait for ClusterRules.Ready, which completes once they were fetched.")).Set;
 
+    /// <summary>The reason why the cluster's latest rules are not in force here; null if they are.</summary>
+    internal Exception? Unreadable { get; private set; }
+
     /// <summary>Completes when the rules are known. It never fails; if they are never fetched, it never completes.</summary>
     public Task Ready => _ready.Task;
 
@@ -244,11 +247,14 @@ public sealed partial class ClusterRules : IRules, IDisposable
     {
         try
         {
-            return new(wire.ToRuleSet(), wire);
+            var known = new Known(wire.ToRuleSet(), wire);
+            Unreadable = null;
+            return known;
         }
         catch (Exception e) when (e is FormatException or InvalidRulesException)
         {
             _lastFailure = e;
+            Unreadable = e;
             LogUnreadable(_log, e, wire.Version);
             return null;
         }

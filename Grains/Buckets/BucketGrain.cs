@@ -16,7 +16,7 @@ namespace Throttle.Grains.Buckets;
 [Reentrant]
 [HashBasedPlacement]
 [CollectionAgeLimit(Minutes = 2)]
-internal abstract class BucketGrain : IGrainBase, IBucketGrain, IErasableGrain, IDisposable
+internal abstract class BucketGrain : IGrainBase, IBucketGrain, IErasableGrain, IWriteBackGrain, IDisposable
 {
     protected BucketGrain(BucketContext context, Func<BucketOwner, IAttachedWork>? attach = null)
     {
@@ -85,6 +85,12 @@ internal abstract class BucketGrain : IGrainBase, IBucketGrain, IErasableGrain, 
         {
             throw new InvalidOperationException(error.ToString());
         }
+    }
+
+    public async Task<bool> WriteBackAsync()
+    {
+        using var call = Admit();
+        return await BucketLoader.WriteBackAsync(Owner) is null;
     }
 
     public virtual void OnTimer() => Owner.Wake();

@@ -60,6 +60,25 @@ internal static partial class BucketLoader
         }
     }
 
+    /// <summary>Writes the bucket although it has not changed, which restores a record that the store has lost.</summary>
+    /// <returns>The reason for a failure, or null.</returns>
+    public static async Task<Failure?> WriteBackAsync(BucketOwner owner)
+    {
+        Task<Failure?> writing;
+        using (var turn = owner.Enter())
+        {
+            if (owner.Durable is not { Bucket: not null, Storage: { HasRecord: true } storage })
+            {
+                return null;
+            }
+
+            storage.Touch(turn.Now);
+            writing = storage.FlushAsync();
+        }
+
+        return await writing.InTimeAsync(owner.Context.Silo, CancellationToken.None);
+    }
+
     /// <summary>Deletes all state of the key from memory and storage, even if its rule does not use storage now, and ends the activation.</summary>
     /// <returns>The reason for a failure, or null.</returns>
     public static async Task<Failure?> EraseAsync(BucketOwner owner)

@@ -133,6 +133,8 @@ internal sealed class DirectCalls(BucketOwner owner) : OwnedBucket
         return decision;
     }
 
+    public override bool HasRecord => owner.Durable.Storage is { HasRecord: true };
+
     public override bool IsUnstoredBefore(long rulesVersion)
     {
         var version = owner.Durable.BucketVersion;

@@ -42,6 +42,12 @@ internal sealed class RowSweep(SiloContext silo, OwnedBuckets owned)
     /// <summary>Checks some rows of each table.</summary>
     public Task SweepAsync()
     {
+        // After a slow start, the silo goes on without the rules.
+        if (!silo.Rules.Ready.IsCompleted)
+        {
+            return Task.CompletedTask;
+        }
+
         var due = new List<Row>();
         lock (_gate)
         {

@@ -117,6 +117,7 @@ internal sealed class SiloSteps(IServiceProvider services) : ILifecycleParticipa
         steps.Start<ClusterFormat>(Active, format => format.Follow(Silo.Loops));
         steps.Start<ClockWatch>(Active, clock => clock.Start());
         steps.Start<FaultWatch>(Active, watch => watch.Start());
+        steps.Start<SiloHealth>(Active, health => health.CreateGauge());
         if (!Silo.Options.IsAlone)
         {
             steps.Start<SiloRestore>(Active, (restore, token) => restore.StartAsync(token));
@@ -141,6 +142,8 @@ internal sealed class SiloSteps(IServiceProvider services) : ILifecycleParticipa
         steps.Start<ProcessorCheck>(WithRules, check => check.Start());
         steps.Start<RegionReporter>(WithRules, region => region.Start());
         steps.Start<UsageReporter>(WithRules, usage => usage.Report(Get<ThrottleInstruments>().Usage));
+        steps.Start<BucketWriteBack>(WithRules, buckets => buckets.Start());
+        steps.Start<StoreRisks>(WithRules, (risks, _) => risks.FollowRulesAsync());
         steps.Start<RecordSweep>(WithRules, sweep => sweep.Start());
         steps.Start<IServerSteps>(WithRules, server => server.ReportRules());
     }

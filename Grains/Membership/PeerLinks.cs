@@ -20,16 +20,16 @@ internal sealed class PeerLinks(SiloAgents agents, ILocalSiloDetails self)
     /// <summary>The answers of the last round.</summary>
     public IReadOnlyDictionary<SiloAddress, SiloDetailsWire> Answers { get; private set; } = new Dictionary<SiloAddress, SiloDetailsWire>();
 
+    /// <summary>Completes when the calls of the present round have ended.</summary>
+    public Task Asking { get; private set; } = Task.CompletedTask;
+
     /// <summary>Ends a round, and begins the next one. Calls must not overlap.</summary>
     public void BeginRound()
     {
         Answers = Interlocked.Exchange(ref _arriving, []);
         var others = Array.FindAll(agents.ActiveSilos, host => !host.Equals(self.SiloAddress));
         _silentRounds = others.ToDictionary(host => host, CountSilentRounds);
-        foreach (var host in others)
-        {
-            AskAsync(host).Ignore();
-        }
+        Asking = Task.WhenAll(others.Select(AskAsync));
     }
 
     private int CountSilentRounds(SiloAddress host) =>

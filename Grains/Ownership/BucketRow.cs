@@ -33,6 +33,8 @@ internal sealed class BucketRow(BucketSnapshot snapshot, long endsAt, bool needs
 
     public override bool IsAsleep => true;
 
+    public override bool HasRecord => Facts.Record is { Exists: true };
+
     public override string? Caller => Facts.Caller;
 
     public override long OverridesAt => Facts.OverridesAt;

@@ -36,6 +36,9 @@ internal abstract class OwnedBucket
     /// <summary>See <see cref="Core.Buckets.Followed.OverridesAt"/>. Any thread may read it.</summary>
     public virtual long OverridesAt => 0;
 
+    /// <summary>Whether the bucket's state is in memory, and should be in storage, too. It can be out of date.</summary>
+    public virtual bool HasRecord => false;
+
     /// <summary>Whether that caller has named a plan, which a new bucket would not know.</summary>
     public bool HasPlan => CallerText.PlanOf(Caller) is { Length: > 0 };
 

@@ -71,7 +71,8 @@ internal sealed partial class OwnedBuckets(
     /// <summary>Answers rare keys; null unless the option is on and the silo runs.</summary>
     public ILongTail? LongTail { get; set; }
 
-    private IEnumerable<BucketTable> ShardedTables => _rules.Concat(_spaces).Select(table => table.Value);
+    /// <summary>The tables without those of queues.</summary>
+    public IEnumerable<BucketTable> ShardedTables => _rules.Concat(_spaces).Select(table => table.Value);
 
     private IEnumerable<ShardItem> Parcels => Shards.All.SelectMany(shard => shard.Parcel);
 

@@ -5,6 +5,7 @@ using Throttle.Core.Regions;
 using Throttle.Core.Time;
 using Throttle.Core.Usage;
 using Throttle.Grains.Membership;
+using Throttle.Grains.Outages;
 using Throttle.Grains.Ownership;
 using Throttle.Grains.Shards;
 using Throttle.Grains.Storage;
@@ -13,7 +14,8 @@ namespace Throttle.Grains.Reports;
 
 /// <summary>Describes this silo and its recent decisions, for operators.</summary>
 internal sealed class SiloReports(
-    SiloContext context, OwnedBuckets buckets, ThrottleInstruments instruments, PeerLinks links, ShardHomes homes, IServiceProvider services)
+    SiloContext context, OwnedBuckets buckets, ThrottleInstruments instruments, PeerLinks links, ShardHomes homes, FaultWatch faults,
+    IServiceProvider services)
 {
     private static readonly string Version =
         typeof(SiloReports).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion;
@@ -43,7 +45,8 @@ internal sealed class SiloReports(
             StorageProblem = services.GetService<IStoreHealth>()?.Problem,
             Heartbeats = services.GetService<IStoreHealth>()?.Heartbeats,
             Unreachable = links.Unreachable,
-            Reached = Array.FindAll(homes.Staying, links.Answers.ContainsKey),
+            Reached = Array.FindAll(homes.Staying, host => links.Answers.GetValueOrDefault(host) is { IsFaulty: false }),
+            IsFaulty = faults.Fault is not null,
         };
     }
 

@@ -53,6 +53,9 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
     /// <summary>Whether a read has shown what storage holds.</summary>
     public bool HasRead => _inherited.Sequence >= 0;
 
+    /// <summary>Whether storage had a record at the last read or write.</summary>
+    public bool HasRecord => Record.HasRecord;
+
     /// <summary>Whether the last write has failed.</summary>
     public bool IsFailing { get; private set; }
 

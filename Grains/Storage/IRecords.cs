@@ -38,5 +38,9 @@ internal interface IRecords
     Task<bool> ScrubAsync() => Task.FromResult(true);
 
     /// <summary>Describes the settings of the store that put data at risk, without its address; null if there are none.</summary>
-    Task<string?> FindRiskAsync() => Task.FromResult<string?>(null);
+    /// <param name="mustBeDurable">Whether the rules have balances or stored queues, for which every write counts.</param>
+    Task<string?> FindRiskAsync(bool mustBeDurable) => Task.FromResult<string?>(null);
+
+    /// <summary>Removes the time to live that Orleans' Redis provider gives to records if it has an <c>EntryExpiry</c>.</summary>
+    Task KeepAsync(IReadOnlyList<RawRecord> records) => Task.CompletedTask;
 }

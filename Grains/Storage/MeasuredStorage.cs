@@ -8,8 +8,16 @@ namespace Throttle.Grains.Storage;
 /// <summary>Grain storage whose writes are measured, and whose operations have spans; see <see cref="ThrottleTraces"/>.</summary>
 /// <param name="inner">The storage.</param>
 /// <param name="writes">Receives how long each write took, and whether it succeeded.</param>
-internal sealed class MeasuredStorage(IGrainStorage inner, LatencyLog writes) : IGrainStorage
+/// <param name="time">Measures the age of a failure.</param>
+internal sealed class MeasuredStorage(IGrainStorage inner, LatencyLog writes, TimeProvider time) : IGrainStorage
 {
+    private const string Write = "write";
+
+    private static readonly TimeSpan FailureTime = TimeSpan.FromSeconds(30);
+
+    private long _writeFailedAt;
+    private long _bucketWrites;
+
     /// <summary>Raised for each read of a damaged record, on any thread.</summary>
     public event Action<RecordName>? Damaged;
 
@@ -18,6 +26,12 @@ internal sealed class MeasuredStorage(IGrainStorage inner, LatencyLog writes) : 
 
     /// <summary>How long the writes took.</summary>
     public LatencyLog Writes => writes;
+
+    /// <summary>Whether the last write has failed, not long ago. A conflict is no failure of the storage.</summary>
+    public bool AreWritesFailing => Volatile.Read(ref _writeFailedAt) is not 0 and var at && time.GetElapsedTime(at) < FailureTime;
+
+    /// <summary>The number of writes of buckets since the start.</summary>
+    public long BucketWrites => Volatile.Read(ref _bucketWrites);
 
     /// <summary>Raises <see cref="WritingBack"/>, and waits for all grains.</summary>
     public Task WriteBackAsync() => Task.WhenAll((WritingBack?.GetInvocationList() ?? []).Cast<Func<Task>>().Select(writeBack => writeBack()));
@@ -30,10 +44,19 @@ internal sealed class MeasuredStorage(IGrainStorage inner, LatencyLog writes) : 
         : inner.ReadStateAsync(stateName, grainId, grainState);
 
     public Task WriteStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
-        TraceAsync("write", stateName, grainId, grainState, static (storage, record, id, state) => storage.WriteStateAsync(record, id, state), writes);
+        TraceAsync(Write, stateName, grainId, grainState, static (storage, record, id, state) => storage.WriteStateAsync(record, id, state), writes);
 
     public Task ClearStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
         TraceAsync("clear", stateName, grainId, grainState, static (storage, record, id, state) => storage.ClearStateAsync(record, id, state), writes);
+
+    private void NoteWrite(string operation, string record)
+    {
+        if (operation == Write)
+        {
+            Volatile.Write(ref _writeFailedAt, 0);
+            Interlocked.Add(ref _bucketWrites, record == "bucket" ? 1 : 0);
+        }
+    }
 
     private async Task TraceAsync<TState>(
         string name, string record, GrainId grainId, TState state, Func<IGrainStorage, string, GrainId, TState, Task> operation, LatencyLog? log = null)
@@ -46,6 +69,12 @@ internal sealed class MeasuredStorage(IGrainStorage inner, LatencyLog writes) : 
             // The operation starts in the grain's turn, because it reads the state. The rest touches no grain, and so needs no turn.
             await operation(inner, record, grainId, state).ConfigureAwait(false);
             isSuccess = true;
+            NoteWrite(name, record);
+        }
+        catch (Exception e) when (name == Write && e is not InconsistentStateException)
+        {
+            Volatile.Write(ref _writeFailedAt, Math.Max(1, time.GetTimestamp()));
+            throw;
         }
         finally
         {

@@ -7,10 +7,15 @@ internal sealed class Batcher<TCall, TResult>(Func<TCall[], Task<TResult[]>> run
 {
     private const int MostCalls = 1_000;
     private const int MostBytes = 4 * 1024 * 1024;
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(10);
     private readonly Lock _gate = new();
     private readonly Queue<Entry> _waiting = new();
+    private readonly List<Task> _overdue = [];
     private bool _isRunning;
+
+    public TimeSpan Patience { get; init; } = TimeSpan.FromMilliseconds(10);
+
+    /// <summary>The most batches that overlap.</summary>
+    public int MostAtOnce { get; init; } = int.MaxValue;
 
     /// <param name="call">The call.</param>
     /// <param name="bytes">Its size. A batch ends with the call that makes it too large.</param>
@@ -35,6 +40,12 @@ internal sealed class Batcher<TCall, TResult>(Func<TCall[], Task<TResult[]>> run
         {
             var running = RunBatchAsync(batch);
             await (overlapClock is null ? running : running.WaitAsync(Patience, overlapClock)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            _overdue.Add(running);
+            _overdue.RemoveAll(batch => batch.IsCompleted);
+            if (_overdue.Count >= MostAtOnce)
+            {
+                await Task.WhenAny(_overdue).ConfigureAwait(false);
+            }
         }
     }
 

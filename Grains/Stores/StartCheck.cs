@@ -1,4 +1,7 @@
 using Microsoft.Extensions.Logging;
+using Throttle.Core.Limiters;
+using Throttle.Grains.Interfaces;
+using Throttle.Grains.Rules;
 using Throttle.Grains.Storage;
 using Throttle.Grains.Upkeep;
 
@@ -16,6 +19,19 @@ internal sealed partial class StartCheck(StoreSetup setup, RecordCodec codec, IL
 
     private static async Task<string?> FindImportAsync(IRecords store) =>
         await store.ReadAsync(RecordNames.Import).ConfigureAwait(false) is null ? null : UnfinishedImport;
+
+    private static string? FindZoneFault(RuleSetWire rules)
+    {
+        try
+        {
+            rules.ToRuleSet();
+            return null;
+        }
+        catch (Exception e)
+        {
+            return FixedWindowSpec.IsZoneFault(e.Message) ? e.Message : null;
+        }
+    }
 
     private async Task CheckAsync(Func<IRecords, CancellationToken, Task<string?>> findFault, CancellationToken cancellationToken)
     {
@@ -59,6 +75,11 @@ internal sealed partial class StartCheck(StoreSetup setup, RecordCodec codec, IL
         if (await setup.CheckRulesAsync(needed[0], cancellationToken).ConfigureAwait(false) is { } fault)
         {
             return fault;
+        }
+
+        if (needed[0] is { } stored && codec.Read(stored) is RulesRecord { Rules: { } rules } && FindZoneFault(rules) is { } zone)
+        {
+            return $"The stored rules are intact, but this machine cannot use them. {zone}";
         }
 
         if (Array.Find(needed, raw => raw is not null && !codec.IsReadable(raw)) is { } bad)

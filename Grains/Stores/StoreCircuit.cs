@@ -52,7 +52,9 @@ internal sealed class StoreCircuit(IRecords inner, string storeName, int patienc
 
     public Task<bool> ScrubAsync() => inner.ScrubAsync();
 
-    public Task<string?> FindRiskAsync() => inner.FindRiskAsync();
+    public Task<string?> FindRiskAsync(bool mustBeDurable) => inner.FindRiskAsync(mustBeDurable);
+
+    public Task KeepAsync(IReadOnlyList<RawRecord> records) => inner.KeepAsync(records);
 
     /// <summary>Opens or closes the circuit, and probes the store. Calls must not overlap.</summary>
     public void Tick()

@@ -1,5 +1,8 @@
 using Microsoft.Extensions.Logging;
 using Throttle.Client;
+using Throttle.Core.Engine;
+using Throttle.Core.Limiters;
+using Throttle.Core.Rules;
 using Throttle.Grains.Storage;
 
 namespace Throttle.Grains.Stores;
@@ -12,8 +15,11 @@ internal sealed partial class StoreRisks(IRecords store, SiloContext context, IL
 
     private readonly BackgroundLoops _loops = new(context.RealTime, log);
     private volatile string? _warning;
+    private volatile bool _wasDurableNeeded;
 
     public string? Warning => _warning;
+
+    private bool MustBeDurable => context.Rules.Ready.IsCompleted && context.Rules.Current.Rules.Any(KeepsValue);
 
     public Task StopAsync() => _loops.CancelAsync();
 
@@ -25,11 +31,24 @@ internal sealed partial class StoreRisks(IRecords store, SiloContext context, IL
         _loops.Repeat("The check of the store's settings", () => Interval, LookAsync);
     }
 
+    /// <summary>Looks again, now and after each edit that adds the first balance or stored queue, or removes the last.</summary>
+    public Task FollowRulesAsync()
+    {
+        context.Rules.Changed += _ => LookIfNeedsDifferAsync().Ignore();
+        return LookIfNeedsDifferAsync();
+    }
+
+    private static bool KeepsValue(Rule rule) =>
+        rule.AllLimits.Any(limit => limit is CreditsSpec) || (rule is { Limit: QueueSpec } && rule.IsPersisted());
+
+    private Task LookIfNeedsDifferAsync() => MustBeDurable == _wasDurableNeeded ? Task.CompletedTask : LookAsync();
+
     private async Task LookAsync()
     {
+        _wasDurableNeeded = MustBeDurable;
         try
         {
-            var found = await store.FindRiskAsync().ConfigureAwait(false);
+            var found = await store.FindRiskAsync(_wasDurableNeeded).ConfigureAwait(false);
             if (found is not null && found != _warning)
             {
                 LogRisk(log, found);

@@ -27,6 +27,7 @@ internal static class StoreServices
         services.AddKeyedSingleton<IGrainStorage, RecordStorage>(GrainStorage.StoreKey);
         services.AddSingleton<StartCheck>();
         services.AddSingleton<StoreWatch>();
+        services.AddSingleton<BucketWriteBack>();
 
         services.AddSingleton<StoreRisks>();
         services.AddSingleton<IHealthWarning>(provider => provider.GetRequiredService<StoreRisks>());

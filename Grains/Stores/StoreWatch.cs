@@ -4,7 +4,7 @@ using Throttle.Client;
 namespace Throttle.Grains.Stores;
 
 /// <summary>Drives the <see cref="StoreCircuit"/>, and logs outages.</summary>
-internal sealed partial class StoreWatch(StoreCircuit circuit, SiloContext context, ILogger<StoreWatch> log)
+internal sealed partial class StoreWatch(StoreCircuit circuit, BucketWriteBack buckets, SiloContext context, ILogger<StoreWatch> log)
     : IDisposable
 {
     public static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(500);
@@ -14,6 +14,7 @@ internal sealed partial class StoreWatch(StoreCircuit circuit, SiloContext conte
     private long _ticks;
     private long _warnAtTick;
     private bool _hasWarned;
+    private bool _hasFailed;
 
     public void Start() => _loops.Repeat("The probe of the store", () => TickInterval, Probe);
 
@@ -26,6 +27,13 @@ internal sealed partial class StoreWatch(StoreCircuit circuit, SiloContext conte
         _ticks++;
         circuit.Tick();
         var problem = circuit.Problem;
+        if (problem is null && _hasFailed)
+        {
+            // The store may have restarted, or failed over.
+            buckets.Request();
+        }
+
+        _hasFailed = problem is not null;
         if (problem is not null && _ticks >= _warnAtTick)
         {
             _warnAtTick = _ticks + TicksBetweenWarnings;

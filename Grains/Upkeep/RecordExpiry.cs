@@ -1,6 +1,7 @@
 using Throttle.Core.Buckets;
 using Throttle.Core.Queues;
 using Throttle.Core.Rules;
+using Throttle.Core.Time;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Queues;
 using Throttle.Grains.Snapshots;
@@ -13,7 +14,8 @@ namespace Throttle.Grains.Upkeep;
 /// A bucket must be full under the limit in its record, and also after the edits and overrides that it has missed. A deletion names
 /// the version that was judged, and so loses against a write of the owner. An owner whose record is gone writes a new one.
 /// </remarks>
-internal sealed class RecordExpiry(IRecords records, RecordCodec codec, KeyOverrides overrides, Action<RecordName> reportUnreadable)
+internal sealed class RecordExpiry(
+    IRecords records, RecordCodec codec, KeyOverrides overrides, Action<RecordName> reportUnreadable, SweepSchedule? schedule = null)
 {
     /// <summary>Deletes the expired records of one page, and returns their number.</summary>
     public async Task<int> SweepAsync(IReadOnlyList<RawRecord> page, RuleSet rules, long now)
@@ -42,11 +44,32 @@ internal sealed class RecordExpiry(IRecords records, RecordCodec codec, KeyOverr
             {
                 expired.Add(raw);
             }
+            else
+            {
+                schedule?.Keep(EstimateEnd(record, bucket, then));
+            }
         }
 
         var deleted = await records.DeleteAllAsync(expired).ConfigureAwait(false);
         var orphans = await Task.WhenAll(oldPages.GroupBy(raw => raw.Name.OwnerOfPage()).Select(DeleteOrphansAsync)).ConfigureAwait(false);
         return deleted + orphans.Sum();
+    }
+
+    /// <summary>Returns the instant from which a record may be deleted. Ids, pages and earlier limits can keep it for longer.</summary>
+    private static long EstimateEnd(object? record, Bucket? bucket, long then)
+    {
+        if (record is WorkRecord { Items: [], Failed: [], Ended: [_, ..] ended })
+        {
+            return ended.Max(item => item.EndedAtTicks) + WorkLimits.RememberedTicks + BucketStorage.ExpiryMarginTicks;
+        }
+
+        if (record is not BucketRecord stored || bucket is null or { IsBalance: true })
+        {
+            return Ticks.Never;
+        }
+
+        var endsAt = Math.Max(stored.WrittenAt, Ticks.Add(then, bucket.FreshAfter(then)));
+        return endsAt > then ? Ticks.Add(endsAt, BucketStorage.ExpiryMarginTicks) : Ticks.Never;
     }
 
     private static bool HasEnded(WorkRecord? work, long then) =>

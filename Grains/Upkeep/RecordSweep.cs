@@ -11,7 +11,7 @@ using Throttle.Grains.Storage;
 namespace Throttle.Grains.Upkeep;
 
 /// <summary>
-/// Reads the whole store again and again, to delete expired records and to find unreadable ones. Of the hosts that can, the first in
+/// Reads the whole store by a <see cref="SweepSchedule"/>, to delete expired records and to find unreadable ones. Of the hosts that can, the first in
 /// the order of addresses does this. Two sweeps at once do no harm.
 /// </summary>
 internal sealed partial class RecordSweep(
@@ -26,12 +26,20 @@ internal sealed partial class RecordSweep(
     private static readonly TimeSpan SweepPause = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan RecheckPause = TimeSpan.FromSeconds(10);
 
-    private readonly RecordExpiry _expiry = new(records, codec, context.Rules.Overrides, unreadable.Report);
+    private readonly SweepSchedule _schedule = new();
     private readonly BackgroundLoops _loops = new(context.RealTime, log);
     private long _expired;
 
     // A sweep that has failed continues here, so that an unsteady store is still read to its end.
     private string? _cursor;
+
+    // Whether a sweep has removed every time to live, and whether the present one will have. A plain provider sets them again.
+    private bool _areAllKept;
+    private bool _keepsAll;
+
+    private RecordExpiry Expiry => field ??= new(records, codec, context.Rules.Overrides, unreadable.Report, _schedule);
+
+    private long ClusterWrites => context.Storage.BucketWrites * agents.ActiveSilos.Length;
 
     private bool IsOurs => self.SiloAddress.Equals(Array.Find(agents.ActiveSilos, CanSweep));
 
@@ -51,7 +59,7 @@ internal sealed partial class RecordSweep(
         {
             HasJoinedUnmarked = hosts.ActiveHosts.Any(host => !SweepingHost.Is(host.Properties)),
         };
-        Repeat("The sweep of the store", SweepPause, () => SweepAsync(clock));
+        Repeat("The sweep of the store", SweepPause, () => SweepIfDueAsync(clock));
         Repeat("The check of unreadable records", RecheckPause, unreadable.RecheckAsync);
     }
 
@@ -76,6 +84,31 @@ internal sealed partial class RecordSweep(
         });
     }
 
+    private async Task SweepIfDueAsync(SweepClock clock)
+    {
+        if (!IsOurs || !context.Rules.Ready.IsCompleted)
+        {
+            return;
+        }
+
+        _areAllKept &= MayDeleteLeftovers;
+        if (_areAllKept && !_schedule.IsDue(context.Clock.Now, ClusterWrites, context.Rules.Current.Version))
+        {
+            // A mark that stood still would look like a wrong clock after the next start.
+            await (clock.HasMark ? clock.AdvanceAsync(context.Clock.Now, _loops.Stopping) : Task.CompletedTask).ConfigureAwait(false);
+            await records.ScrubAsync().ConfigureAwait(false);
+            return;
+        }
+
+        if (_cursor is null)
+        {
+            _schedule.Begin(context.Clock.Now, ClusterWrites, context.Rules.Current.Version);
+            _keepsAll = MayDeleteLeftovers;
+        }
+
+        await SweepAsync(clock).ConfigureAwait(false);
+    }
+
     private async Task SweepAsync(SweepClock clock)
     {
         for (var (trusted, markedAt) = (0L, (long?)null); IsOurs;)
@@ -88,12 +121,15 @@ internal sealed partial class RecordSweep(
 
             var began = context.RealTime.GetTimestamp();
             var page = await records.ScanAsync(null, _cursor, RecordScans.PageSize).ConfigureAwait(false);
-            var deleted = await _expiry.SweepAsync(page.Records, context.Rules.Current, trusted).ConfigureAwait(false);
+            await records.KeepAsync(_areAllKept ? [] : page.Records).ConfigureAwait(false);
+            var deleted = await Expiry.SweepAsync(page.Records, context.Rules.Current, trusted).ConfigureAwait(false);
             deleted += await records.DeleteAllAsync(MayDeleteLeftovers ? page.Leftovers : []).ConfigureAwait(false);
             Interlocked.Add(ref _expired, deleted);
             await WakeForDeadLettersAsync(page.Records, trusted).ConfigureAwait(false);
             if ((_cursor = page.Next) is null)
             {
+                _schedule.Complete();
+                _areAllKept = _keepsAll;
                 await records.ScrubAsync().ConfigureAwait(false);
                 return;
             }

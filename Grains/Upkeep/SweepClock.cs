@@ -16,6 +16,9 @@ internal sealed class SweepClock(IRecords records, RecordCodec codec, long start
     /// <summary>Whether this silo has joined hosts that keep no mark. Their store is in use now, however old its last write is.</summary>
     public bool HasJoinedUnmarked { get; init; }
 
+    /// <summary>Whether this silo has read or written a mark. Without one, an advance reads the whole store.</summary>
+    public bool HasMark { get; private set; }
+
     /// <summary>Advances the mark, and returns the latest instant that has provably passed.</summary>
     public async Task<long> AdvanceAsync(long now, CancellationToken cancellationToken)
     {
@@ -27,6 +30,7 @@ internal sealed class SweepClock(IRecords records, RecordCodec codec, long start
             return now;
         }
 
+        HasMark = true;
         var since = stored is not null && _known is { } known && known.Tag == raw?.Tag ? known.At
             : before.GapTicks == 0 && before.Trusted <= startedAt ? startedAt
             : now;

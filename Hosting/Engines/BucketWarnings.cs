@@ -1,11 +1,13 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using Throttle.Core.Budgets;
+using Throttle.Core.Engine;
+using Throttle.Core.Time;
 
 namespace Throttle.Hosting.Engines;
 
 /// <summary>Reports the requests that the in-process engine cannot limit. Safe for concurrent use.</summary>
-internal sealed partial class BucketWarnings(ILogger log, TimeProvider time)
+internal sealed partial class BucketWarnings(ILogger log, TimeProvider time) : IHealthWarning
 {
     private const long Never = long.MinValue;
 
@@ -17,8 +19,10 @@ internal sealed partial class BucketWarnings(ILogger log, TimeProvider time)
     private readonly ConcurrentDictionary<string, long> _loggedAt = new(StringComparer.Ordinal);
     private long _lackedRoomAt = Never;
 
-    /// <summary>The reason why the host is degraded; null if every call of the last minute found room.</summary>
-    public string? Health => IsRecent(Volatile.Read(ref _lackedRoomAt)) ? NoRoom : null;
+    /// <summary>The engine's clock; null before the engine exists.</summary>
+    public MonotonicClock? Clock { get; set; }
+
+    public string? Warning => IsRecent(Volatile.Read(ref _lackedRoomAt)) ? NoRoom : Clock?.Warning;
 
     /// <summary>Notes that a rule has no room, and logs that once a minute for each rule. It does not throw.</summary>
     public void ReportNoRoom(string rule, long maxBuckets)

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
+using Throttle.Core.Engine;
 using Throttle.Core.Local;
 using Throttle.Core.Queues;
 using Throttle.Core.Regions;
@@ -33,6 +34,7 @@ internal static class LocalEngineServices
         {
             services.AddKeyedSingleton(key, (provider, _) => Create(provider, rulesOf(provider), optionsOf(provider)));
             services.AddSingleton(provider => CreateWarnings(provider, optionsOf(provider)));
+            services.AddSingleton<IHealthWarning>(provider => provider.GetRequiredService<BucketWarnings>());
             EngineChoice.TryAddLocal(services, EngineOf);
         }
 
@@ -73,6 +75,7 @@ internal static class LocalEngineServices
                 options.OnNoRoom?.Invoke(rule);
             },
         });
+        warnings.Clock = engine.Buckets.Clock;
         return EngineInUse.Record(provider, engine);
     }
 

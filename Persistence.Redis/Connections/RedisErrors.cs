@@ -17,6 +17,9 @@ internal static class RedisErrors
     public static bool IsForbidden(Exception e) => e is RedisException and not RedisConnectionException
         && Says(e, "NOPERM", "ACL failure", "user executing the script", "unknown command");
 
+    /// <summary>Whether a script has met a missing right, and Redis does not say which.</summary>
+    public static bool HidesCommand(Exception e) => Says(e, "user executing the script");
+
     /// <summary>Whether the script of a group did not start, and never will: the keys must share a slot, or Redis before 7 cannot parse its flags.</summary>
     public static bool RefusesGroups(Exception e) =>
         e is RedisServerException or RedisCommandException && Says(e, "CROSSSLOT", "same slot", "single slot", "Error compiling script");

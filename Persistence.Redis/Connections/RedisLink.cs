@@ -4,9 +4,12 @@ using StackExchange.Redis;
 namespace Throttle.Persistence.Redis;
 
 /// <summary>Runs commands on the primary of Redis, and explains their failures. The client pipelines concurrent ones. Safe for concurrent use.</summary>
-internal sealed class RedisLink(RedisAddress address, IRedisConnection primary) : IAsyncDisposable
+internal sealed class RedisLink(RedisAddress address, IRedisConnection primary, string unusedKey) : IAsyncDisposable
 {
     public RedisAddress Address => address;
+
+    /// <summary>A key of Throttle's that never exists.</summary>
+    public string UnusedKey => unusedKey;
 
     /// <inheritdoc cref="RedisPrimary.IsSharded"/>
     public bool IsSharded => primary.IsSharded;
@@ -18,7 +21,7 @@ internal sealed class RedisLink(RedisAddress address, IRedisConnection primary) 
     {
         try
         {
-            return new(address, await RedisPrimary.ConnectAsync(address.Options, unusedKey).ConfigureAwait(false));
+            return new(address, await RedisPrimary.ConnectAsync(address, unusedKey).ConfigureAwait(false), unusedKey);
         }
         catch (Exception e) when (RedisErrors.IsOfRedis(e))
         {
@@ -45,6 +48,11 @@ internal sealed class RedisLink(RedisAddress address, IRedisConnection primary) 
                 primary.Doubt();
             }
 
+            if (RedisErrors.HidesCommand(e) && await FindMissingRightsAsync().ConfigureAwait(false) is [_, ..] missing)
+            {
+                throw Refuse(missing);
+            }
+
             throw Explain(address, e);
         }
     }
@@ -54,7 +62,20 @@ internal sealed class RedisLink(RedisAddress address, IRedisConnection primary) 
     public Task<RedisResult> EvaluateAsync(string script, string key, params RedisValue[] values) =>
         RunAsync(database => database.ScriptEvaluateAsync(script, new RedisKey[] { key }, values, CommandFlags.DemandMaster));
 
+    /// <summary>Returns the failure that names commands which the user may not run.</summary>
+    public IOException Refuse(string[] commands) =>
+        address.Failure($"its user lacks a right that Throttle needs; grant {string.Join(" and ", commands)}", isRefusal: true);
+
     public ValueTask DisposeAsync() => primary.DisposeAsync();
+
+    private async Task<string[]> FindMissingRightsAsync()
+    {
+        var opening = primary.Database;
+        await ((Task)opening).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return opening.IsCompletedSuccessfully
+            ? await RedisRights.FindMissingAsync(await opening.ConfigureAwait(false), unusedKey, RedisRights.OfScripts).ConfigureAwait(false)
+            : [];
+    }
 
     private static IOException Explain(RedisAddress address, Exception e) => e switch
     {

@@ -18,6 +18,7 @@ internal sealed class RedisPrimary : IRedisConnection
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan ProbePatience = Timeouts.OfStep(TimeSpan.FromSeconds(1));
 
+    private readonly RedisAddress _address;
     private readonly ConfigurationOptions _options;
     private readonly string _unusedKey;
     private readonly SentinelWatch? _sentinels;
@@ -27,14 +28,16 @@ internal sealed class RedisPrimary : IRedisConnection
     private volatile TaskCompletionSource<IDatabase> _open = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile bool _isDoubted;
     private ConnectionMultiplexer _redis;
+    private bool _hasNewLogin;
 
     // The primary as Sentinel has named it; null without Sentinel.
     private EndPoint? _server;
 
     private RedisPrimary(
-        ConfigurationOptions options, string unusedKey, BackgroundLoops loops, SentinelWatch? sentinels, EndPoint? server, ConnectionMultiplexer redis)
+        RedisAddress address, string unusedKey, BackgroundLoops loops, SentinelWatch? sentinels, EndPoint? server, ConnectionMultiplexer redis)
     {
-        (_options, _unusedKey, _sentinels, _server, _redis) = (options, unusedKey, sentinels, server, redis);
+        _address = address;
+        (_options, _unusedKey, _sentinels, _server, _redis) = (address.Options, unusedKey, sentinels, server, redis);
         sentinels?.Changed += OpenOrHold;
         OpenOrHold();
         _loops = loops;
@@ -52,17 +55,18 @@ internal sealed class RedisPrimary : IRedisConnection
 
     private bool IsCluster => Array.Exists(_redis.GetServers(), server => server.ServerType == ServerType.Cluster);
 
-    /// <param name="options">The options of the client.</param>
+    /// <param name="address">The store.</param>
     /// <param name="unusedKey">A key of Throttle's that never exists. Only a primary accepts its deletion.</param>
-    public static async Task<RedisPrimary> ConnectAsync(ConfigurationOptions options, string unusedKey)
+    public static async Task<RedisPrimary> ConnectAsync(RedisAddress address, string unusedKey)
     {
+        var options = address.Options;
         var loops = new BackgroundLoops(TimeProvider.System, NullLogger.Instance);
         var sentinels = string.IsNullOrEmpty(options.ServiceName) ? null : new SentinelWatch(options, loops);
         try
         {
             var server = sentinels is null ? null : await sentinels.First.ConfigureAwait(false);
             var redis = await ConnectionMultiplexer.ConnectAsync(OptionsFor(options, server)).ConfigureAwait(false);
-            return new(options, unusedKey, loops, sentinels, server, redis);
+            return new(address, unusedKey, loops, sentinels, server, redis);
         }
         catch
         {
@@ -142,6 +146,11 @@ internal sealed class RedisPrimary : IRedisConnection
         {
             await _news.WaitAsync(RetryPause, closing).ConfigureAwait(false);
             var server = _sentinels?.Primary;
+            if (_isDoubted || (_sentinels is not null && server is null))
+            {
+                RenewLogin();
+            }
+
             if (_sentinels is not null && server is null)
             {
                 continue;
@@ -155,9 +164,22 @@ internal sealed class RedisPrimary : IRedisConnection
         }
     }
 
+    /// <summary>Gives later connections the login that the file has now.</summary>
+    private void RenewLogin()
+    {
+        if (_address.Reread?.Invoke() is RedisAddress { Options: var latest } && LoginOf(latest) != LoginOf(_options))
+        {
+            (_options.User, _options.Password, _options.SentinelUser, _options.SentinelPassword) = LoginOf(latest);
+            _hasNewLogin = true;
+        }
+
+        static (string?, string?, string?, string?) LoginOf(ConfigurationOptions options) =>
+            (options.User, options.Password, options.SentinelUser, options.SentinelPassword);
+    }
+
     private async Task<bool> IsStaleAsync()
     {
-        var isDoubted = _isDoubted && !IsCluster;
+        var isDoubted = _isDoubted && (_hasNewLogin || !IsCluster);
         _isDoubted = false;
         return isDoubted && !await TakesWritesAsync(_redis).ConfigureAwait(false);
     }
@@ -179,6 +201,7 @@ internal sealed class RedisPrimary : IRedisConnection
             lock (_gate)
             {
                 (unused, _redis, _server) = (_redis, fresh, server);
+                _hasNewLogin = false;
                 Hold();
                 OpenOrHold();
             }

@@ -16,10 +16,15 @@ namespace Throttle.Persistence.Redis;
 internal sealed class ProviderRecords(IServiceProvider services, string serviceId, RedisAddress address, IConnectionMultiplexer? shared)
     : IRecords, IAsyncDisposable, IDisposable
 {
+    private static readonly string[] Writing = ["EVAL", "EVALSHA", "HGET", "HSET", "HMSET"];
+
     // The provider keeps its first multiplexer, and a failover brings a new one.
     private readonly ConditionalWeakTable<IConnectionMultiplexer, Task<RawProvider>> _providers = [];
     private readonly Lock _gate = new();
     private Task<Connection>? _connecting;
+
+    // The provider writes with that command, and a server with HSET.
+    private volatile bool _lacksHmset;
 
     public RedisAddress Address => address;
 
@@ -29,8 +34,16 @@ internal sealed class ProviderRecords(IServiceProvider services, string serviceI
         return RedisReads.IsLeftover(raw) ? null : raw;
     }
 
-    public Task<string?> WriteAsync(RecordName name, string? expected, byte[] value) =>
-        RunAsync(provider => provider.WriteAsync(name, expected, value));
+    public async Task<string?> WriteAsync(RecordName name, string? expected, byte[] value)
+    {
+        if (_lacksHmset)
+        {
+            var connection = await ConnectOnceAsync().ConfigureAwait(false);
+            return await connection.Records.WriteAsync(name, expected, value).ConfigureAwait(false);
+        }
+
+        return await RunAsync(provider => provider.WriteAsync(name, expected, value)).ConfigureAwait(false);
+    }
 
     public async Task<bool> DeleteAsync(RecordName name, string expected)
     {
@@ -44,10 +57,27 @@ internal sealed class ProviderRecords(IServiceProvider services, string serviceI
         return await connection.Records.ScanAsync(prefix, cursor, count).ConfigureAwait(false);
     }
 
-    public async Task<string?> FindRiskAsync()
+    public async Task<string?> FindRiskAsync(bool mustBeDurable)
     {
         var connection = await ConnectOnceAsync().ConfigureAwait(false);
-        return await connection.Records.FindRiskAsync().ConfigureAwait(false);
+        return await connection.Records.FindRiskAsync(mustBeDurable).ConfigureAwait(false);
+    }
+
+    public async Task KeepAsync(IReadOnlyList<RawRecord> records)
+    {
+        var connection = await ConnectOnceAsync().ConfigureAwait(false);
+        await connection.Records.KeepAsync(records).ConfigureAwait(false);
+    }
+
+    /// <summary>Finds out how this user may write.</summary>
+    /// <returns>A fault that ends the start, or null.</returns>
+    public async Task<string?> CheckRightsAsync()
+    {
+        var link = (await ConnectOnceAsync().ConfigureAwait(false)).Link;
+        var missing = await link.RunAsync(database => RedisRights.FindMissingAsync(database, link.UnusedKey, Writing)).ConfigureAwait(false);
+        _lacksHmset = missing.Contains("HMSET");
+        string[] needed = [.. missing.Except(_lacksHmset ? ["HMSET"] : ["HSET"])];
+        return needed.Length == 0 ? null : link.Refuse(needed).Message;
     }
 
     public async ValueTask DisposeAsync()
@@ -91,7 +121,7 @@ internal sealed class ProviderRecords(IServiceProvider services, string serviceI
     {
         var link = shared is null
             ? await RedisLink.OpenAsync(address, RedisRecords.UnusedKeyOf(serviceId)).ConfigureAwait(false)
-            : new(address, new ApplicationConnection(shared));
+            : new(address, new ApplicationConnection(shared), RedisRecords.UnusedKeyOf(serviceId));
         link.LogTo(services.GetRequiredService<ILogger<ProviderRecords>>());
         return new(link, new(link, serviceId, TimeProvider.System));
     }

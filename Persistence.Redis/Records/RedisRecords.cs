@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using Throttle.Grains.Storage;
+using Throttle.Grains.Stores;
 using Throttle.Grains.Upkeep;
 
 namespace Throttle.Persistence.Redis;
@@ -52,7 +53,19 @@ internal sealed class RedisRecords(RedisLink link, string serviceId, TimeProvide
         return new([.. areLeftovers[false]], unread.Length == 0 ? next : CursorOf(unread, next)) { Leftovers = [.. areLeftovers[true]] };
     }
 
-    public Task<string?> FindRiskAsync() => RedisRisks.FindAsync(link, UnusedKeyOf(serviceId));
+    public Task<string?> FindRiskAsync(bool mustBeDurable) => RedisRisks.FindAsync(link, mustBeDurable);
+
+    public async Task KeepAsync(IReadOnlyList<RawRecord> records)
+    {
+        try
+        {
+            await link.RunAsync(database => Task.WhenAll(records.Select(raw => database.KeyPersistAsync(KeyOf(raw.Name))))).ConfigureAwait(false);
+        }
+        catch (StoreRefusedException)
+        {
+            // Throttle needs the right only for a store that another user has written.
+        }
+    }
 
     /// <summary>Returns a key of Throttle's that never exists.</summary>
     public static string UnusedKeyOf(string serviceId) => $"{serviceId}/state/throttle-probe/unused/probe";

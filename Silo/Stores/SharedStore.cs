@@ -33,7 +33,12 @@ internal abstract class SharedStore(StoreAddress address, IMemberRows members) :
 
     public abstract Task<RecordPage> ScanAsync(RecordName? prefix, string? cursor, int count);
 
-    public virtual Task<string?> FindRiskAsync() => Task.FromResult<string?>(null);
+    public virtual Task<string?> FindRiskAsync(bool mustBeDurable) => Task.FromResult<string?>(null);
+
+    public virtual Task KeepAsync(IReadOnlyList<RawRecord> records) => Task.CompletedTask;
+
+    /// <summary>Returns a fault that names the rights without which no silo can join, or null. Orleans would try for minutes.</summary>
+    public virtual Task<string?> FindMissingRightsAsync() => Task.FromResult<string?>(null);
 
     /// <summary>Sets the log for failures of the connection's background loops. A server connects before it has a log.</summary>
     public virtual void LogTo(ILogger log)

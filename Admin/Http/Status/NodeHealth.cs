@@ -1,9 +1,9 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
+using Throttle.Core.Engine;
 using Throttle.Core.Rules;
 using Throttle.Core.Time;
-using Throttle.Hosting.Engines;
 using Throttle.Server.Hosting;
 
 namespace Throttle.Server.Http;
@@ -13,10 +13,10 @@ internal sealed class NodeHealth(
     IRules rules,
     ThrottleApiOptions options,
     IHostApplicationLifetime lifetime,
-    INodeState? state = null,
-    BucketWarnings? buckets = null) : IHealthCheck
+    IEnumerable<IHealthWarning> parts,
+    INodeState? state = null) : IHealthCheck
 {
-    private string? Warning => state?.Warning ?? buckets?.Health ?? options.Warning?.Invoke();
+    private string? Warning => state?.Warning ?? parts.JoinWarnings() ?? options.Warning?.Invoke();
 
     private bool IsStopping => lifetime.ApplicationStopping.IsCancellationRequested;
 

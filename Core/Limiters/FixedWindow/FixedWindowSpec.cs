@@ -172,6 +172,9 @@ public sealed record FixedWindowSpec(
             : $"is '{ShownText.Of(name)}', which this machine does not know; {ZoneAdvice()}";
     }
 
+    /// <summary>Whether the message of invalid rules names a time zone that this machine does not know.</summary>
+    internal static bool IsZoneFault(string message) => message.Contains(ZoneAdvice(), StringComparison.Ordinal);
+
     /// <summary>Says how to mend an unknown time zone. Small images, such as Alpine's, know none but UTC.</summary>
     internal static string ZoneAdvice() => TimeZoneInfo.TryFindSystemTimeZoneById("Europe/Berlin", out _)
         ? "use an IANA name such as UTC or Europe/Berlin"

@@ -39,9 +39,13 @@ internal sealed record SiloDetailsWire(
     [Id(11)]
     public SiloAddress[]? Unreachable { get; init; }
 
-    /// <summary>The hosts that have just answered it, and are not about to stop; null from version 0.4.0.</summary>
+    /// <summary>The hosts that have just answered it, and neither stop nor report a fault; null from version 0.4.0.</summary>
     [Id(12)]
     public SiloAddress[]? Reached { get; init; }
+
+    /// <summary>Whether the silo has found a fault for which it must be replaced.</summary>
+    [Id(13)]
+    public bool IsFaulty { get; init; }
 
     /// <summary>Converts the wire form to the details of a node.</summary>
     public NodeDetails ToDetails() => new(

@@ -61,6 +61,8 @@ internal sealed class HttpRoom(ServerOptions options, Func<bool> isBehind)
     {
         app.Use(PassAsync);
         var meter = app.ApplicationServices.GetRequiredService<IMeterFactory>().Create(MeterName);
+        var startedAt = TimeProvider.System.GetUtcNow().ToUnixTimeSeconds();
+        meter.CreateObservableGauge("throttle.start.time", () => startedAt, "s", "The start of this server, as Unix time.");
         meter.CreateObservableCounter(
             "throttle.http.refused",
             () => new[] { Of(_refusedConnections, "connections"), Of(_refusedRequests, "requests"), Of(_refusedBodies, "body_bytes"), Of(_refusedByDelay, "delay") },

@@ -61,6 +61,9 @@ internal static class LibpqParameters
         "target_session_attrs" or "load_balance_hosts" or "keepalives_count" or "tcp_user_timeout" or "fallback_application_name" => null,
         "sslsni" or "sslcompression" or "ssl_max_protocol_version" => null,
 
+        // Hosted poolers add these for other clients. Throttle needs no special mode behind a pooler.
+        "pgbouncer" or "supa" or "connection_limit" or "pool_timeout" => null,
+
         // To ignore one of these would trust a server that psql refuses.
         "sslcrl" or "sslcrldir" or "requirepeer" or "service" => throw new FormatException($"asks for '{name}', which Throttle does not support."),
         _ => (name.Replace('_', ' '), value),

@@ -10,6 +10,7 @@ namespace Throttle.Silo.Stores;
 internal sealed class MemberWatch(
     SharedStore store,
     StoreCircuit circuit,
+    BucketWriteBack buckets,
     IMembershipTable table,
     ILocalSiloDetails self,
     SiloContext context,
@@ -20,6 +21,7 @@ internal sealed class MemberWatch(
     private readonly BackgroundLoops _loops = new(context.RealTime, log);
     private long _seconds;
     private int? _checkedVersion;
+    private int? _seenVersion;
 
     /// <summary>Connects the store with the silo's log and status. Call it before the silo starts.</summary>
     public void Attach()
@@ -64,6 +66,14 @@ internal sealed class MemberWatch(
         {
             var members = await table.ReadAllAsync(_loops.Stopping).ConfigureAwait(false);
             var version = members.Version.Version;
+
+            // A repair skips a version.
+            if (version - _seenVersion > 1)
+            {
+                buckets.Request();
+            }
+
+            _seenVersion = version;
             var isMember = members.TryGet(self.SiloAddress)?.Item1.Status == SiloStatus.Active;
             if (isMember && (isDue || version != _checkedVersion))
             {

@@ -17,8 +17,8 @@ internal sealed class PostgresLink : IAsyncDisposable
 
     private static readonly TimeSpan LeastDropInterval = TimeSpan.FromMilliseconds(500);
 
-    private readonly NpgsqlDataSource _pool;
-    private readonly NpgsqlDataSource _primary;
+    private readonly Lock _renewing = new();
+    private volatile NpgsqlDataSource _pool;
     private long _droppedAt;
 
     /// <exception cref="Grains.Stores.StoreRefusedException">The settings do not fit together.</exception>
@@ -27,7 +27,6 @@ internal sealed class PostgresLink : IAsyncDisposable
         try
         {
             (Address, _pool) = (address, address.CreatePool());
-            _primary = (_pool as NpgsqlMultiHostDataSource)?.WithTargetSession(TargetSessionAttributes.Primary) ?? _pool;
         }
         catch (Exception e) when (IsOfSettings(e))
         {
@@ -86,6 +85,9 @@ internal sealed class PostgresLink : IAsyncDisposable
         }
     }
 
+    private static ValueTask<NpgsqlConnection> OpenAsync(NpgsqlDataSource pool) =>
+        pool is NpgsqlMultiHostDataSource hosts ? hosts.OpenConnectionAsync(TargetSessionAttributes.Primary) : pool.OpenConnectionAsync();
+
     private static async Task<List<T>> RunAsync<T>(NpgsqlConnection connection, string sql, object[] values, Func<NpgsqlDataReader, T> read)
     {
         await using var command = new NpgsqlCommand(sql, connection);
@@ -104,13 +106,41 @@ internal sealed class PostgresLink : IAsyncDisposable
 
     private async ValueTask<NpgsqlConnection> OpenAsync()
     {
+        var pool = _pool;
         try
         {
-            return await _primary.OpenConnectionAsync().ConfigureAwait(false);
+            return await OpenAsync(pool).ConfigureAwait(false);
+        }
+        catch (NpgsqlException) when (TryRenewLogin(pool))
+        {
+            return await OpenAsync(_pool).ConfigureAwait(false);
         }
         catch (Exception e) when (IsOfSettings(e))
         {
             throw Address.Failure(Errors.FirstLine(e), isRefusal: true);
+        }
+    }
+
+    /// <summary>Replaces a pool that cannot connect, if the file has another login by now.</summary>
+    /// <returns>Whether there is a newer pool.</returns>
+    private bool TryRenewLogin(NpgsqlDataSource failed)
+    {
+        lock (_renewing)
+        {
+            var settings = Address.Settings;
+            if (Address.Reread?.Invoke() is PostgresAddress { Settings: var latest }
+                && (latest.Username, latest.Password) != (settings.Username, settings.Password))
+            {
+                settings.Username = latest.Username;
+                settings.Password = latest.Password;
+
+                // Statements may still use the old pool, so it only closes its connections.
+                var old = _pool;
+                _pool = Address.CreatePool();
+                old.Clear();
+            }
+
+            return _pool != failed;
         }
     }
 

@@ -19,6 +19,12 @@ internal static class PostgresSchema
         FROM {Found}
         """;
 
+    private const string InspectRole = """
+        SELECT quote_ident(current_user), coalesce(
+            (SELECT has_schema_privilege(oid, 'CREATE') FROM pg_namespace WHERE nspname = 'throttle'),
+            has_database_privilege(current_database(), 'CREATE'))
+        """;
+
     // The lock makes concurrent starts wait.
     private const string Create = $"""
         DO $create$ BEGIN
@@ -80,7 +86,7 @@ internal static class PostgresSchema
         var (isEmpty, isOurs) = (await link.QueryAsync(Inspect, [], row => (row.GetBoolean(0), row.GetBoolean(1))).ConfigureAwait(false))[0];
         if (isEmpty && mayCreate)
         {
-            await link.QueryAsync(Create, [], _ => 0).ConfigureAwait(false);
+            await CreateAsync(link).ConfigureAwait(false);
             await RequireAsync(link, mayCreate: false).ConfigureAwait(false);
             return;
         }
@@ -93,6 +99,19 @@ internal static class PostgresSchema
         {
             throw link.Address.Failure(fault, isRefusal: true);
         }
+    }
+
+    private static async Task CreateAsync(PostgresLink link)
+    {
+        var rows = await link.QueryAsync(InspectRole, [], row => (row.GetString(0), row.GetBoolean(1))).ConfigureAwait(false);
+        var (role, mayCreate) = rows[0];
+        if (!mayCreate)
+        {
+            var remedy = $"CREATE SCHEMA IF NOT EXISTS throttle; GRANT USAGE, CREATE ON SCHEMA throttle TO {role}";
+            throw link.Address.Failure($"its role may not create Throttle's tables; let an administrator run: {remedy}", isRefusal: true);
+        }
+
+        await link.QueryAsync(Create, [], _ => 0).ConfigureAwait(false);
     }
 
     private static async Task<bool> IsNewerAsync(PostgresLink link) =>

@@ -32,8 +32,13 @@ internal sealed class PostgresStore : SharedStore
     private long _lastTag = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long)));
 
     private PostgresStore(PostgresLink link, string serviceId)
-        : base(link.Address, new PostgresMembers(link, serviceId)) =>
-        (_link, _serviceId, _reads, _changes) = (link, serviceId, new(ReadAllAsync), new(ChangeAllAsync));
+        : base(link.Address, new PostgresMembers(link, serviceId))
+    {
+        _link = link;
+        _serviceId = serviceId;
+        _reads = Overlapping<RecordName, RawRecord?>(ReadAllAsync);
+        _changes = Overlapping<Change, bool>(ChangeAllAsync);
+    }
 
     public static async Task<PostgresStore> OpenAsync(PostgresAddress address, string serviceId, bool mayCreate, CancellationToken cancellationToken)
     {
@@ -72,6 +77,10 @@ internal sealed class PostgresStore : SharedStore
     }
 
     public override ValueTask DisposeAsync() => _link.DisposeAsync();
+
+    /// <summary>A silent connection then holds up only its own batch. A slow server still leaves connections for the members.</summary>
+    private static Batcher<TCall, TResult> Overlapping<TCall, TResult>(Func<TCall[], Task<TResult[]>> run) =>
+        new(run, TimeProvider.System) { Patience = TimeSpan.FromMilliseconds(100), MostAtOnce = 3 };
 
     private static RawRecord RecordOf(RecordName name, NpgsqlDataReader row) =>
         new(name, row.GetInt64(0).ToString(CultureInfo.InvariantCulture), row.GetFieldValue<byte[]>(1));

@@ -26,7 +26,15 @@ internal sealed class RedisStore(RedisLink link, string serviceId, TimeProvider 
 
     public override Task<RecordPage> ScanAsync(RecordName? prefix, string? cursor, int count) => _records.ScanAsync(prefix, cursor, count);
 
-    public override Task<string?> FindRiskAsync() => _records.FindRiskAsync();
+    public override Task<string?> FindRiskAsync(bool mustBeDurable) => _records.FindRiskAsync(mustBeDurable);
+
+    public override Task KeepAsync(IReadOnlyList<RawRecord> records) => _records.KeepAsync(records);
+
+    public override async Task<string?> FindMissingRightsAsync()
+    {
+        var missing = await link.RunAsync(database => RedisRights.FindMissingAsync(database, link.UnusedKey, "HGET", "HSET")).ConfigureAwait(false);
+        return missing.Length == 0 ? null : link.Refuse(missing).Message;
+    }
 
     public override ValueTask DisposeAsync() => link.DisposeAsync();
 }

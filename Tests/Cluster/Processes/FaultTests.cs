@@ -35,5 +35,16 @@ public sealed class FaultTests
         });
     }
 
+    [FaultFact]
+    public async Task Silo_AloneLosesItsStoreForGood_LeavesOnceAndLosesNoWork()
+    {
+        await using var run = TestProcess.Start("env", "-u", TestProcess.HookVariable, "dotnet", Harness, "fault", "store", "40");
+
+        Assert.True(await run.WaitForExitAsync(3 * Patience.OfTest) == 0, run.Error);
+        var figures = JsonElement.Parse(run.Output);
+        Assert.Equal("[1]", figures.GetProperty("Exits").GetRawText());
+        Assert.Equal(0, Number(figures, "LostItems"));
+    }
+
     private static double Number(JsonElement figures, string name) => figures.GetProperty(name).GetDouble();
 }

@@ -8,12 +8,14 @@ namespace Throttle.Tests.Cluster.Stores;
 [Trait("Category", "Exhaustive")]
 public sealed class RedisRightsTests
 {
+    internal static string UserOfTheManual => File.ReadLines(Path.Combine(Repository.Root, "docs", "storage.md"))
+        .First(line => line.StartsWith("ACL SETUSER", StringComparison.Ordinal));
+
     [RedisFact]
     public async Task Server_WithTheRightsOfTheManual_WorksAndWarnsOfWhatIsMissing()
     {
-        await using var redis = await RedisServer.StartAsync();
-        var rights = File.ReadLines(Path.Combine(Repository.Root, "docs", "storage.md")).SkipWhile(line => !line.StartsWith("ACL SETUSER", StringComparison.Ordinal)).First();
-        Assert.Equal("+OK\r\n", await redis.TellAsync(rights));
+        await using var redis = await RedisServer.StartAsync("--appendonly", "yes");
+        Assert.Equal("+OK\r\n", await redis.TellAsync(UserOfTheManual));
         await using var server = new DataServer { SharedStore = ("Cluster:Redis", $"redis://throttle:PASSWORD@127.0.0.1:{redis.Port}?{Patience.OfRedisUrl}") };
         await server.StartAsync();
         await server.SendAllAsync("POST /v1/buckets/prepaid/a/credit {'permits':5}", "GET /v1/buckets/prepaid", "POST /v1/erase {'value':'a'}");
@@ -27,7 +29,10 @@ public sealed class RedisRightsTests
         ApprovedMessages.Expect("redis risks", server.Server.Services.GetRequiredService<INodeState>().Warning);
 
         await server.StopAsync();
-        await redis.TellAsync("ACL SETUSER throttle -eval -evalsha");
+        await redis.TellAsync("ACL SETUSER throttle -hset");
+        Assert.Contains("HSET", (await Assert.ThrowsAsync<ServerStartException>(() => server.StartAsync())).Message, StringComparison.OrdinalIgnoreCase);
+
+        await redis.TellAsync("ACL SETUSER throttle +hset -eval -evalsha");
         Assert.Contains("lacks a right", (await Assert.ThrowsAsync<ServerStartException>(() => server.StartAsync())).Message, StringComparison.Ordinal);
     }
 }

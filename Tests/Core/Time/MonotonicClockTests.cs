@@ -82,6 +82,43 @@ public sealed class MonotonicClockTests
     }
 
     /// <summary>A virtual clock whose wall clock can be wrong.</summary>
+    [Theory]
+    [InlineData(24, 24, 24)]
+    [InlineData(24, 0, 0)]
+    [InlineData(48, 24, 24)]
+    [InlineData(1, 24, 1)]
+    public void Now_MachineHasSlept_CountsWhatBothClocksShow(int wallHours, int sleptHours, int countedHours)
+    {
+        var (time, slept) = (new SteppedTime(DateTimeOffset.UnixEpoch), 0L);
+        var clock = new MonotonicClock(time, () => slept);
+        var before = clock.Now;
+
+        time.Offset = TimeSpan.FromHours(wallHours);
+        slept = sleptHours * TimeSpan.TicksPerHour;
+        time.Advance(TimeSpan.FromSeconds(2));
+
+        Assert.Equal(TimeSpan.FromHours(countedHours) + TimeSpan.FromSeconds(2), TimeSpan.FromTicks(clock.Now - before));
+        Assert.Equal(wallHours == countedHours, clock.Warning is null);
+    }
+
+    [Fact]
+    public void Set_AfterASleep_TheSleepDoesNotCountAgain()
+    {
+        var (time, slept) = (new SteppedTime(DateTimeOffset.UnixEpoch), 0L);
+        var clock = new MonotonicClock(time, () => slept);
+        time.Offset = TimeSpan.FromHours(1);
+        slept = TimeSpan.TicksPerHour;
+
+        clock.Set(time.GetUtcNow().UtcTicks);
+        time.Advance(TimeSpan.FromSeconds(2));
+
+        Assert.Equal(time.GetUtcNow().UtcTicks, clock.Now);
+    }
+
+    [Fact]
+    public void Sleep_OfThisMachine_CanBeMeasured() =>
+        Assert.Equal(OperatingSystem.IsLinux() || OperatingSystem.IsMacOS(), MachineSleep.Meter?.Invoke() is not null);
+
     private sealed class SteppedTime(DateTimeOffset start) : TimeProvider
     {
         private readonly VirtualTimeProvider _inner = new(start);

@@ -42,6 +42,15 @@ internal sealed class Backlog : IDisposable
         await Task.WhenAll(queues.Select(queue => FillAsync(server, queue)));
     }
 
+    /// <summary>Returns once every item has arrived, or after the longest wait.</summary>
+    public async Task WaitUntilDeliveredAsync(TimeSpan longest)
+    {
+        for (var waited = 0; !_missing.IsEmpty && waited < longest.TotalSeconds; waited++)
+        {
+            await Task.Delay(TimeSpan.FromSeconds(1), TimeProvider.System);
+        }
+    }
+
     public void Dispose() => _listener.Close();
 
     private static async Task<bool> TryEnqueueAsync(ServerClient server, string queue, string id) =>

@@ -47,6 +47,12 @@ internal static class OutageTrial
         var exits = Task.WhenAll(cluster.Silos.Select(silo => SuperviseAsync(silo, stopping.Token)));
         await outage.HurtAsync(cluster);
         await Task.Delay(time, TimeProvider.System);
+        if (!outage.IsStoreDown)
+        {
+            await load.WaitUntilSteadyAsync(Warm, time);
+        }
+
+        await backlog.WaitUntilDeliveredAsync(time);
         await stopping.CancelAsync();
 
         Ask[] asks = [.. (await asking).Where(ask => ask.DueAt >= hurtAt)];
