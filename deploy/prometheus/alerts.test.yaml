@@ -20,7 +20,18 @@ tests:
       - series: throttle_decisions_total{job="throttle", instance="a", rule="quiet", outcome="refused"}
         values: 0+50x60
       - series: throttle_http_refused_total{job="throttle", instance="a", limit="requests"}
-        values: 7x60
+        values: 0+100x60
+      - series: throttle_requests_total{job="throttle", instance="a"}
+        values: 0+10100x60
+      # Two restarts, two crashes, and a short outage of the store.
+      - series: throttle_start_time_seconds{job="throttle", instance="a"}
+        values: 1x25 2 3x33
+      - series: throttle_loss_time_seconds{job="throttle", instance="a"}
+        values: 0x25 2 3x33
+      - series: throttle_presumed_refusals_total{job="throttle", instance="a", rule="login"}
+        values: 0+5x60
+      - series: throttle_store_failing{job="throttle", instance="a"}
+        values: 0x30 1 0x28
       - series: throttle_decision_duration_seconds_bucket{job="throttle", instance="a", outcome="allowed", le="0.05"}
         values: 0+995x60
       - series: throttle_decision_duration_seconds_bucket{job="throttle", instance="a", outcome="allowed", le="0.1"}
@@ -66,7 +77,15 @@ tests:
       - series: throttle_decisions_total{job="throttle", instance="a", rule="per-user", outcome="error"}
         values: 0+120x60
       - series: throttle_http_refused_total{job="throttle", instance="a", limit="requests"}
-        values: 0+1x60
+        values: 0+102x60
+      - series: throttle_requests_total{job="throttle", instance="a"}
+        values: 0+10000x60
+      - series: throttle_start_time_seconds{job="throttle", instance="a"}
+        values: 1x35 2 3 4x22
+      - series: throttle_presumed_refusals_total{job="throttle", instance="a", rule="login"}
+        values: 0+7x60
+      - series: throttle_store_failing{job="throttle", instance="a"}
+        values: 1x60
       - series: throttle_decision_duration_seconds_bucket{job="throttle", instance="a", outcome="allowed", le="0.1"}
         values: 0+980x60
       - series: throttle_decision_duration_seconds_bucket{job="throttle", instance="a", outcome="allowed", le="0.25"}
@@ -100,6 +119,12 @@ tests:
         eval_time: 40m
         exp_samples:
           - labels: '{alertname="ThrottleDown"}'
+            value: 1
+          - labels: '{alertname="ThrottleCrashLoop"}'
+            value: 1
+          - labels: '{alertname="ThrottlePresumedUse"}'
+            value: 1
+          - labels: '{alertname="ThrottleStoreFails"}'
             value: 1
           - labels: '{alertname="ThrottleErrors"}'
             value: 1
@@ -137,6 +162,36 @@ tests:
             exp_annotations:
               summary: The rule per-user cannot be asked, so its on-error decides more than 1 % of its requests.
               runbook: docs/operations.md#throttleerrors
+
+  - name: one shed request on a quiet server wakes nobody, but a server that sheds everything does
+    interval: 1m
+    input_series:
+      - series: throttle_http_refused_total{job="throttle", instance="quiet", limit="delay"}
+        values: 0x5 1x10
+      - series: throttle_requests_total{job="throttle", instance="quiet"}
+        values: 0+1x15
+      - series: throttle_http_refused_total{job="throttle", instance="full", limit="connections"}
+        values: 0+60x15
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="ThrottleOverloaded", alertstate="firing"})
+        eval_time: 9m
+        exp_samples:
+          - labels: '{instance="full"}'
+            value: 1
+
+  - name: a survivor reports the crash loop of servers that never live for a scrape
+    interval: 15s
+    input_series:
+      - series: throttle_start_time_seconds{job="throttle", instance="survivor"}
+        values: 1x20
+      - series: throttle_loss_time_seconds{job="throttle", instance="survivor"}
+        values: 0 40 40 80 80 80 120 120 160x12
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="ThrottleCrashLoop", alertstate="firing"})
+        eval_time: 2m
+        exp_samples:
+          - labels: '{instance="survivor"}'
+            value: 1
 
   - name: a missing target draws an alert, and releases in two namespaces are not compared
     interval: 1m

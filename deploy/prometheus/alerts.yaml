@@ -21,6 +21,31 @@ groups:
           summary: Prometheus knows no server of {{ $labels.job }}.
           runbook: docs/operations.md#throttleabsent
 
+      - alert: ThrottleCrashLoop
+        expr: changes(throttle_start_time_seconds[15m]) > 2 or changes(throttle_loss_time_seconds[15m]) > 2
+        labels:
+          severity: critical
+        annotations:
+          summary: The server {{ $labels.instance }} has seen {{ $value }} restarts or crashes in 15 minutes.
+          runbook: docs/operations.md#throttlecrashloop
+
+      - alert: ThrottlePresumedUse
+        expr: sum by (rule) (rate(throttle_presumed_refusals_total[5m])) > 0.1
+        labels:
+          severity: warning
+        annotations:
+          summary: The rule {{ $labels.rule }} refuses clients whose buckets were lost in a crash.
+          runbook: docs/operations.md#throttlepresumeduse
+
+      - alert: ThrottleStoreFails
+        expr: throttle_store_failing > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: The server {{ $labels.instance }} cannot use its store.
+          runbook: docs/operations.md#throttlestorefails
+
       - alert: ThrottleErrors
         expr: |
           sum by (rule) (rate(throttle_decisions_total{outcome="error"}[5m]))
@@ -33,7 +58,10 @@ groups:
           runbook: docs/operations.md#throttleerrors
 
       - alert: ThrottleOverloaded
-        expr: sum by (instance, limit) (rate(throttle_http_refused_total[5m])) > 0
+        expr: |
+          sum by (instance, limit) (rate(throttle_http_refused_total[5m])) > 0.1
+          unless on (instance) (sum by (instance) (rate(throttle_http_refused_total[5m]))
+            <= 0.01 * sum by (instance) (rate(throttle_requests_total[5m])))
         for: 2m
         labels:
           severity: critical

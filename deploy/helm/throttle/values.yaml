@@ -57,7 +57,7 @@ trustedProxies: []
 logFormat: json
 
 drain:
-  # A stopping pod still accepts requests for this long, until the Service has dropped it.
+  # A stopping pod of a cluster still accepts requests for this long, until the Service has dropped it.
   delaySeconds: 10
   timeoutSeconds: 150
 

@@ -39,7 +39,7 @@ labels: {{- include "throttle.labels" . | nindent 2 }}
 - {{ ternary "--rules-read-only" "--watch=false" .Values.rules.readOnly }}
 - --admin-token-file=/etc/throttle/admin/admin-token
 - --ask-needs-token={{ .Values.auth.askNeedsToken }}
-- --drain-delay={{ .Values.drain.delaySeconds }}s
+- --drain-delay={{ ternary .Values.drain.delaySeconds 0 .Values.cluster.enabled }}s
 - --drain-timeout={{ .Values.drain.timeoutSeconds }}s
 {{- if .Values.auth.tokensSecret }}
 - --tokens=/etc/throttle/tokens/tokens.json
