@@ -9,6 +9,7 @@ using Throttle.Core;
 using Throttle.Core.Buckets;
 using Throttle.Core.Engine;
 using Throttle.Core.Failures;
+using Throttle.Core.Local;
 using Throttle.Core.Time;
 using Throttle.Core.Usage;
 using Throttle.Grains.Interfaces;
@@ -19,6 +20,7 @@ namespace Throttle.Client;
 internal sealed partial class ClusterThrottle : DelegatingThrottle, IClockedThrottle, ILeaseAnswers, IDisposable
 {
     private readonly ThrottleInstruments _instruments;
+    private readonly FallbackBuckets _fallback;
     private readonly ThrottleEngine _engine;
     private readonly ClusterCircuit _circuit;
     private readonly IStorageProbe? _storage;
@@ -49,7 +51,8 @@ internal sealed partial class ClusterThrottle : DelegatingThrottle, IClockedThro
         // A silo counts queued work in the same object, so that it is reported, too.
         _instruments = services.GetService<ThrottleInstruments>() ?? new(scope: this);
         usage?.Report(_instruments.Usage);
-        _engine = new(rules, buckets, clock, _instruments, options.Value.Unmatched, sentence => LogUnmatched(log, sentence));
+        _fallback = new(buckets, rules, time);
+        _engine = new(rules, _fallback, clock, _instruments, options.Value.Unmatched, sentence => LogUnmatched(log, sentence));
         (_circuit, _ready) = (services.GetRequiredService<ClusterCircuit>(), rules.Ready);
         Starting = new(_engine, _ready, options.Value, calls.Time);
         _instruments.Meter.CreateObservableGauge(
@@ -103,7 +106,11 @@ internal sealed partial class ClusterThrottle : DelegatingThrottle, IClockedThro
         return _storage is null ? null : await _storage.CheckAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    public void Dispose() => _instruments.Dispose();
+    public void Dispose()
+    {
+        _fallback.Dispose();
+        _instruments.Dispose();
+    }
 
     [LoggerMessage(2, LogLevel.Warning, "{Sentence}")]
     private static partial void LogUnmatched(ILogger log, string sentence);

@@ -29,9 +29,9 @@ internal sealed class ThrottleClientOptionsValidator : IValidateOptions<Throttle
             faults.Add($"{nameof(options.Unmatched)} is {options.Unmatched}; use one of {string.Join(", ", Enum.GetNames<UnmatchedRequests>())}.");
         }
 
-        if (!Enum.IsDefined(options.OnError))
+        if (options.OnError is not (OnError.Allow or OnError.Deny))
         {
-            faults.Add($"{nameof(options.OnError)} is {options.OnError}; use one of {string.Join(", ", Enum.GetNames<OnError>())}.");
+            faults.Add($"{nameof(options.OnError)} is {options.OnError}; use one of Allow, Deny.");
         }
 
         return faults.Count == 0 ? ValidateOptionsResult.Success : ValidateOptionsResult.Fail(faults);

@@ -171,6 +171,11 @@ public sealed partial class Decision
     /// <summary>The reason why the decisive rule could not be asked, or null.</summary>
     public Failure? Error { get; }
 
+    /// <summary>Whether an enforced rule has answered by <see cref="OnError.Local"/>, because its bucket could not be asked.</summary>
+    public bool IsLocal => _all is null
+        ? _limiter.IsLocal
+        : Array.Exists(_all, static rule => rule.IsLocal && rule.Rule.Mode == RuleMode.Enforce);
+
     /// <summary>One entry for each matching rule, shadow rules included, in the order of the rules; empty when none matched.</summary>
     public IReadOnlyList<RuleDecision> Rules => _all ?? (Rule is null ? [] : [Single]);
 

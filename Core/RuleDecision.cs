@@ -55,11 +55,14 @@ public readonly record struct RuleDecision
         internal init => _errorOrPayer = value ?? _errorOrPayer;
     }
 
+    /// <summary>Whether the bucket could not be asked, and the calling process has counted in its place; see <see cref="OnError.Local"/>.</summary>
+    public bool IsLocal => Limiter.IsLocal;
+
     /// <summary>The current factor of an adaptive bucket, from <see cref="IThrottle.InspectAsync"/>; otherwise null.</summary>
     public Factor? Factor { get; init; }
 
     /// <summary>Whether this rule alone would allow the request. For a shadow rule: whether it would if it were enforced.</summary>
-    public bool IsAllowed => Error is null ? Limiter.IsAllowed : Rule.OnError == OnError.Allow;
+    public bool IsAllowed => Error is null ? Limiter.IsAllowed : Rule.OnError != OnError.Deny;
 
     /// <summary>How long to wait before using the granted permits.</summary>
     public TimeSpan Delay => Ticks.ToTimeSpan(Limiter.DelayTicks);

@@ -24,12 +24,17 @@ public sealed record RuleWire(
     [Id(4)]
     public long? QuotasSince { get; init; }
 
+    /// <summary>Whether on-error is <c>local</c>. The numbers say <c>allow</c> then, so that version 0.4.0 can read the rule.</summary>
+    [Id(5)]
+    public bool CountsLocally { get; init; }
+
     /// <summary>Converts a rule to its wire form.</summary>
     public static RuleWire From(Rule rule)
     {
         ArgumentNullException.ThrowIfNull(rule);
-        var (numbers, texts) = RuleFields.Pack(rule);
-        return new(rule.Id, numbers, texts);
+        var countsLocally = rule.OnError == OnError.Local;
+        var (numbers, texts) = RuleFields.Pack(countsLocally ? rule with { OnError = OnError.Allow } : rule);
+        return new(rule.Id, numbers, texts) { CountsLocally = countsLocally };
     }
 
     /// <summary>Converts the wire form back to a rule.</summary>
@@ -38,7 +43,8 @@ public sealed record RuleWire(
     {
         try
         {
-            return RuleFields.Unpack(Id, Numbers, Texts);
+            var rule = RuleFields.Unpack(Id, Numbers, Texts);
+            return CountsLocally ? rule with { OnError = OnError.Local } : rule;
         }
         catch (FormatException e)
         {

@@ -9,8 +9,9 @@ using Wire = Throttle.Remote.Protocol;
 namespace Throttle.Remote;
 
 /// <summary>
-/// Finds the rule with <c>on-error: deny</c> that a request would match. If the server has not revealed the conditions, they are learned from its
-/// answers: a rule matches again if a request has the same attributes, with the same values in those that the conditions test.
+/// Finds the rules with <c>on-error: deny</c> or <c>local</c> that a request would match. If the server has not revealed the conditions,
+/// they are learned from its answers: a rule matches again if a request has the same attributes, with the same values in those that the
+/// conditions test.
 /// </summary>
 internal sealed class FailClosedRules
 {
@@ -27,11 +28,16 @@ internal sealed class FailClosedRules
     public FailClosedRules(Wire.FailClosedRules message)
     {
         (Tag, _matches) = (message.Tag, new(MaxMatches));
-        _rules = message.Rules.ToDictionary(one => one.Rule, one => (RuleTerms.Parse(one.Rule, one.Terms), one), StringComparer.Ordinal);
+        _rules = message.Rules.Concat(message.LocalRules)
+            .ToDictionary(one => one.Rule, one => (RuleTerms.Parse(one.Rule, one.Terms), one), StringComparer.Ordinal);
         _whole = message.Whole ? new(message.Rules.Select(one => _rules[one.Rule].Rule)) : null;
+        CountedLocally = [.. _rules.Values.Select(known => known.Rule).Where(Counts).Select(rule => rule with { InsteadOf = [] })];
     }
 
     public string Tag { get; }
+
+    /// <summary>The rules with <c>on-error: local</c>, to be asked by name.</summary>
+    public IReadOnlyList<Rule> CountedLocally { get; }
 
     /// <summary>Whether a rule refuses requests that cannot be checked.</summary>
     public static bool Denies(Rule rule) => rule is { OnError: OnError.Deny, Mode: RuleMode.Enforce, Limit: not UnlimitedSpec };
@@ -47,7 +53,7 @@ internal sealed class FailClosedRules
         foreach (var answer in decision.Rules)
         {
             var isNamed = Array.Exists(request.Others, part => part.Rule == answer.Rule.Id);
-            if (!isNamed && Denies(answer.Rule) && _rules.TryGetValue(answer.Rule.Id, out var known) && known.Outline.Conditional)
+            if (!isNamed && (Denies(answer.Rule) || Counts(answer.Rule)) && _rules.TryGetValue(answer.Rule.Id, out var known) && known.Outline.Conditional)
             {
                 var name = (answer.Rule.Id, ShapeOf(request.Attributes, known.Outline));
                 _ = _matches.Find(name) ?? _matches.Add(name, answer.Rule);
@@ -56,16 +62,42 @@ internal sealed class FailClosedRules
     }
 
     /// <summary>Returns a rule that refuses the request in an outage; null if none is known.</summary>
-    public Rule? Find(ThrottleRequest request)
+    public Rule? Find(ThrottleRequest request) =>
+        RulesOf(request).FirstOrDefault(rule => _whole is null ? rule.OnError == OnError.Deny : Denies(rule));
+
+    /// <summary>Returns a request that names those of its rules that count in this process; null if none is known.</summary>
+    public ThrottleRequest? FindLocal(ThrottleRequest request)
+    {
+        // Without the conditions, a key from the parts of a path is unknown. All clients would share one bucket.
+        ThrottleRequest[] parts =
+        [
+            .. from part in request.Split()
+               from rule in RulesOf(part)
+               where Counts(rule) && (_whole is not null || part.Key is not null || HasKeyAndCost(rule, part.Attributes))
+               select part with { Rule = rule.Id, Id = request.Id, MaxWait = request.MaxWait },
+        ];
+        return parts.Length == 0 ? null : ThrottleRequest.AllOf(parts);
+    }
+
+    private static bool Counts(Rule rule) => rule is { OnError: OnError.Local, Mode: RuleMode.Enforce };
+
+    private IEnumerable<Rule> RulesOf(ThrottleRequest request)
     {
         if (_whole is { } set)
         {
-            return MatchesOf(set, request).Select(index => VariantOf(set, index, request)).FirstOrDefault(Denies);
+            return MatchesOf(set, request).Select(index => VariantOf(set, index, request));
         }
 
-        return request.Rule is { } named ? _rules.GetValueOrDefault(named).Rule : _rules.Values.FirstOrDefault(known => known.Outline.Conditional
-            ? _matches.Find((known.Rule.Id, ShapeOf(request.Attributes, known.Outline))) is not null
-            : HasKeyAndCost(known.Rule, request.Attributes)).Rule;
+        if (request.Rule is { } named)
+        {
+            return _rules.TryGetValue(named, out var only) ? [only.Rule] : [];
+        }
+
+        return from known in _rules.Values
+               where known.Outline.Conditional
+                   ? _matches.Find((known.Rule.Id, ShapeOf(request.Attributes, known.Outline))) is not null
+                   : HasKeyAndCost(known.Rule, request.Attributes)
+               select known.Rule;
     }
 
     private static int[] MatchesOf(RuleSet set, in ThrottleRequest request)

@@ -31,7 +31,7 @@ internal sealed class KnownRequest(RequestContent content)
     /// <summary>Learns from the server's answer to the request.</summary>
     public void Learn(in ThrottleRequest request, Decision decision)
     {
-        var only = decision.Rules is [{ Error: null } one] && one.Rule.MayPrefetch() ? one : default;
+        var only = decision.Rules is [{ Error: null, IsLocal: false } one] && one.Rule.MayPrefetch() ? one : default;
 
         // Only the server finds a cost in the parameters of a path.
         only = only.Rule?.FindPrice(request.Attributes) is null ? default : only;

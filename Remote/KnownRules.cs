@@ -8,17 +8,22 @@ namespace Throttle.Remote;
 
 /// <summary>Decides requests that the server did not answer, by the <c>on-error</c> of their rules as far as they are known.</summary>
 /// <param name="unknown">Stands for all rules that are not known.</param>
-internal sealed class KnownRules(Rule unknown)
+/// <param name="time">The clock of the rules that count in this process.</param>
+internal sealed class KnownRules(Rule unknown, TimeProvider time) : IDisposable
 {
     private const int MaxKnown = 10_000;
 
     private readonly ConcurrentDictionary<string, Rule> _known = new(StringComparer.Ordinal);
+    private readonly Lazy<OutageLimits> _limits = new(() => new(time));
 
     // Null until a server has sent them, which one of version 0.1.0 never does.
     private volatile FailClosedRules? _failClosed;
 
     /// <summary>Identifies the known rules that fail closed, so that the server need not send them again.</summary>
     public string Tag => _failClosed?.Tag ?? "none";
+
+    /// <summary>The counts in this process; null until an outage has needed them.</summary>
+    public OutageLimits? Limits => _limits.IsValueCreated ? _limits.Value : null;
 
     /// <summary>Returns the key of a request's bucket under a rule.</summary>
     public static string KeyOf(Rule rule, in ThrottleRequest request) =>
@@ -53,13 +58,30 @@ internal sealed class KnownRules(Rule unknown)
     /// <summary>Returns the rule with an id, or one that stands for it.</summary>
     public Rule Named(string id) => _known.GetValueOrDefault(id) ?? unknown with { Id = id };
 
-    /// <summary>Decides a request.</summary>
+    public void Dispose() => Limits?.Dispose();
+
+    /// <summary>Decides a request for permits. A rule that fails closed comes before those that count in this process.</summary>
+    public ValueTask<Decision> DecideAsync(in ThrottleRequest request, Failure failure, Asked asked, CancellationToken cancellationToken)
+    {
+        var known = _failClosed;
+        return known is { CountedLocally.Count: > 0 } && known.Find(request) is null && known.FindLocal(request) is { } named
+            ? _limits.Value.AskAsync(known, named, asked, cancellationToken)
+            : new(Decide(request, failure));
+    }
+
+    /// <summary>Refunds a request that this process has granted; null for any other.</summary>
+    public async ValueTask<Decision?> TryRefundAsync(ThrottleRequest request, DateTimeOffset? at, CancellationToken cancellationToken) =>
+        at is { } instant && Limits?.HasGrantedAt(instant) == true && _failClosed?.FindLocal(request) is { } named
+            ? await Limits.Throttle.ReturnAsync(named, at, cancellationToken).ConfigureAwait(false)
+            : null;
+
+    /// <summary>Decides a request without counting it.</summary>
     public Decision Decide(in ThrottleRequest request, Failure failure)
     {
         // The server's list is newer than a rule's last answer.
         var failClosed = _failClosed;
         var rule = failClosed?.Find(request)
-            ?? (request.Rule is { } named && _known.TryGetValue(named, out var known) && (failClosed is null || known.OnError == OnError.Allow) ? known : unknown);
+            ?? (request.Rule is { } named && _known.TryGetValue(named, out var known) && (failClosed is null || known.OnError != OnError.Deny) ? known : unknown);
         return Decision.Now(new(rule, KeyOf(rule, request), failure));
     }
 }

@@ -75,5 +75,6 @@ public sealed partial class RemoteThrottle
         await _supplies.StopAsync().ConfigureAwait(false);
         _supplies.Dispose();
         _asking.Dispose();
+        _rules.Dispose();
     }
 }

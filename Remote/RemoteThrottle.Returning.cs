@@ -22,6 +22,11 @@ public sealed partial class RemoteThrottle
             return true;
         }
 
+        if (_rules.Limits is { } limits && limits.HasMade(decision))
+        {
+            return await limits.Throttle.ReturnAsync(decision, cancellationToken).ConfigureAwait(false);
+        }
+
         if (decision.IsOverdue)
         {
             return await ReturnOverdueAsync(decision, cancellationToken).ConfigureAwait(false);
@@ -60,6 +65,11 @@ public sealed partial class RemoteThrottle
     /// <remarks>This needs a token with the scope <c>refund</c>.</remarks>
     public async ValueTask<Decision> ReturnAsync(ThrottleRequest request, DateTimeOffset? at = null, CancellationToken cancellationToken = default)
     {
+        if (await _rules.TryRefundAsync(request, at, cancellationToken).ConfigureAwait(false) is { } own)
+        {
+            return own;
+        }
+
         var message = new Wire.ReturnRequest { Request = RequestMessages.Write(request), At = at is { } instant ? MessageTime.Write(instant) : null };
         if (request.Id is { IsOfRefund: true } id)
         {
@@ -93,6 +103,15 @@ public sealed partial class RemoteThrottle
         }
 
         var parts = LeaseText.Parse(hold);
+        if (_rules.Limits is { } limits)
+        {
+            var own = await limits.Throttle.SettleAsync(hold, cost, attributes, cancellationToken).ConfigureAwait(false);
+            if (own.Any(rule => rule.Settlement is not null))
+            {
+                return own;
+            }
+        }
+
         var message = new Wire.SettleRequest { Hold = hold, WithGrants = true };
         RequestMessages.AddTo(message.Attributes, attributes);
         if (cost is { } units)
@@ -121,6 +140,11 @@ public sealed partial class RemoteThrottle
     {
         ArgumentNullException.ThrowIfNull(lease);
         LeaseText.Parse(lease);
+        if (_rules.Limits is { } limits && await limits.Throttle.EndLeaseAsync(lease, cancellationToken).ConfigureAwait(false))
+        {
+            return true;
+        }
+
         var answer = await TryEndLeaseAsync(lease, cancellationToken).ConfigureAwait(false);
         if (answer is null)
         {
@@ -135,6 +159,11 @@ public sealed partial class RemoteThrottle
     {
         ArgumentNullException.ThrowIfNull(lease);
         LeaseText.Parse(lease);
+        if (_rules.Limits is { } limits && await limits.Throttle.RenewLeaseAsync(lease, cancellationToken).ConfigureAwait(false) is { } end)
+        {
+            return end;
+        }
+
         var (answer, _) = await TryCallAsync((server, call) => server.RenewAsync(new() { Lease = lease }, call), isRepeatable: true, cancellationToken).ConfigureAwait(false);
         return answer?.ExpiresAt is { } expiresAt ? MessageTime.Read(expiresAt) : null;
     }

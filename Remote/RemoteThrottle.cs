@@ -56,7 +56,7 @@ public sealed partial class RemoteThrottle : IThrottle, IRemoteThrottle, IDispos
         _options = options ?? new();
         _options.Check();
         (Servers, _target, _log) = (servers, servers.ToString(), (log ?? NullLoggerFactory.Instance).CreateLogger<RemoteThrottle>());
-        _rules = new(new Rule { Id = Nobody, Limit = new UnlimitedSpec(), OnError = _options.OnError });
+        _rules = new(new Rule { Id = Nobody, Limit = new UnlimitedSpec(), OnError = _options.OnError }, _options.TimeProvider);
         _headers = (_options.Token ?? servers.Token) is { } token ? new() { { "authorization", $"Bearer {token}" } } : [];
         _headers.Add(ClientHeaders.ReadsHolds, "true");
         _asking = new(servers.Addresses, new(
@@ -116,7 +116,13 @@ public sealed partial class RemoteThrottle : IThrottle, IRemoteThrottle, IDispos
         var answer = await SendAsync(message, requests, kept: null, cancellationToken).ConfigureAwait(false);
         if (answer.Failure is { } failure)
         {
-            return [.. requests.Select(request => _rules.Decide(request, failure))];
+            var decisions = new List<Decision>();
+            foreach (var request in requests)
+            {
+                decisions.Add(await _rules.DecideAsync(request, failure, Asked.Reserve, CancellationToken.None).ConfigureAwait(false));
+            }
+
+            return decisions;
         }
 
         var response = answer.Response!;
@@ -158,8 +164,14 @@ public sealed partial class RemoteThrottle : IThrottle, IRemoteThrottle, IDispos
     {
         message.Requests.Add(RequestMessages.Write(request));
         var answer = await SendAsync(message, [request], kept, cancellationToken).ConfigureAwait(false);
-        return answer.Failure is { } failure ? _rules.Decide(request, failure)
-            : answer.Response!.Errors is [var error, ..] ? throw AnswerMessages.FaultOf(error)
+        if (answer.Failure is { } failure)
+        {
+            var asked = message.Peek ? Asked.Peek : message.WhenDue ? Asked.WhenDue : Asked.Reserve;
+            return await _rules.DecideAsync(request, failure, asked, cancellationToken).ConfigureAwait(false);
+        }
+
+        return answer.Response!.Errors is [var error, ..]
+            ? throw AnswerMessages.FaultOf(error)
             : Read(request, answer.Response.Decisions[0]);
     }
 

@@ -76,9 +76,9 @@ public sealed class RemoteThrottleOptions
                 nameof(MaxPrefetch), MaxPrefetch, $"MaxPrefetch is {MaxPrefetch}; use 0 to {Limits.MaxPermits}.");
         }
 
-        if (!Enum.IsDefined(OnError))
+        if (OnError is not (OnError.Allow or OnError.Deny))
         {
-            throw new ArgumentOutOfRangeException(nameof(OnError), OnError, $"OnError is {OnError}; use one of {string.Join(", ", Enum.GetNames<OnError>())}.");
+            throw new ArgumentOutOfRangeException(nameof(OnError), OnError, $"OnError is {OnError}; use one of Allow, Deny.");
         }
     }
 }

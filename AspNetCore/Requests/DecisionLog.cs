@@ -29,11 +29,12 @@ internal sealed partial class DecisionLog(ILogger<DecisionLog> log, TimeProvider
         ShadowRefused,
         FailedOpen,
         FailedClosed,
+        CountedLocally,
     }
 
     public void Note(Decision decision)
     {
-        if (decision.IsOfOneEnforcedRule && decision is { IsAllowed: true, Error: null })
+        if (decision.IsOfOneEnforcedRule && decision is { IsAllowed: true, Error: null, IsLocal: false })
         {
             return;
         }
@@ -49,6 +50,11 @@ internal sealed partial class DecisionLog(ILogger<DecisionLog> log, TimeProvider
             if (OutcomeOf(answers[i], decision) is { } outcome)
             {
                 Note(answers[i].Rule.Id, outcome, answers[i]);
+            }
+
+            if (answers[i].IsLocal)
+            {
+                Note(answers[i].Rule.Id, Outcome.CountedLocally, answers[i]);
             }
         }
     }
@@ -92,9 +98,12 @@ internal sealed partial class DecisionLog(ILogger<DecisionLog> log, TimeProvider
     [LoggerMessage(5, LogLevel.Debug, "Rule '{RuleId}', key '{Key}': {Outcome}")]
     private static partial void LogKey(ILogger log, string ruleId, string key, Outcome outcome);
 
+    [LoggerMessage(6, LogLevel.Warning, "Rule '{RuleId}' could not be asked, and on-error counted {Count} request(s) locally")]
+    private static partial void LogCountedLocally(ILogger log, string ruleId, long count);
+
     private void Note(string rule, Outcome outcome, in RuleDecision answer)
     {
-        if (!log.IsEnabled(answer.Error is null ? LogLevel.Information : LogLevel.Warning))
+        if (!log.IsEnabled(outcome is Outcome.Refused or Outcome.ShadowRefused ? LogLevel.Information : LogLevel.Warning))
         {
             return;
         }
@@ -170,6 +179,9 @@ internal sealed partial class DecisionLog(ILogger<DecisionLog> log, TimeProvider
                 break;
             case Outcome.ShadowRefused:
                 LogShadowRefused(log, name.Rule, count);
+                break;
+            case Outcome.CountedLocally:
+                LogCountedLocally(log, name.Rule, count);
                 break;
             case Outcome.FailedOpen:
                 LogFailedOpen(log, name.Rule, count, failure);

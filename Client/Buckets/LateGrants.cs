@@ -15,8 +15,8 @@ internal sealed class LateGrants(OpCalls ops, BatchCalls batches)
     public static bool IsWorthReturning(in BucketCall call) =>
         call.Rule.AllLimits.Any(static limit => limit is CreditsSpec or ConcurrencySpec || KeyLimit.IsQuota(limit));
 
-    /// <summary>Whether late permits go back in any case: the rule refuses on error, or nobody else could end the lease.</summary>
-    public static bool IsAlwaysReturned(Rule rule) => rule.OnError == OnError.Deny || rule.Limit is ConcurrencySpec;
+    /// <summary>Whether late permits go back in any case: the rule does not fail open, or nobody else could end the lease.</summary>
+    public static bool IsAlwaysReturned(Rule rule) => rule.OnError != OnError.Allow || rule.Limit is ConcurrencySpec;
 
     /// <summary>Returns those late permits that go back even if the request fails open. Credits are among them.</summary>
     public void NoteFailure(RemoteCall ask)

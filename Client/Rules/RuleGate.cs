@@ -34,6 +34,11 @@ internal sealed class RuleGate(ClusterFormat format)
             return ("key", "|hash");
         }
 
+        if (rule.OnError == OnError.Local)
+        {
+            return ("on-error", "on-error: local");
+        }
+
         var hasLongList = rule.Match.Any(condition => condition.Patterns.Count > RuleLimits.MaxPatterns);
         return hasLongList ? ("match", $"a list of more than {RuleLimits.MaxPatterns} patterns") : null;
     }

@@ -52,7 +52,7 @@ public sealed partial class ThrottleEngine : ICallSpacing, IClockedThrottle
         foreach (var answered in decision.Rules)
         {
             // If the key attributes changed, the same key means another bucket.
-            if (answered is { Limiter.Grant.Permits: > 0, Rule.Limit.HasBuckets: true } or { PaidBy: not null }
+            if (answered is { Limiter.Grant.Permits: > 0, Rule.Limit.HasBuckets: true, IsLocal: false } or { PaidBy: not null }
                 && CallForGrant(answered.Rule.BucketsId, answered.Key) is { } call
                 && call.Rule.Key == answered.Rule.Key)
             {
@@ -93,7 +93,7 @@ public sealed partial class ThrottleEngine : ICallSpacing, IClockedThrottle
         {
             var begin = await _buckets.RunAsync(call, new StartOp(grant, lagTicks), cancellationToken).ConfigureAwait(false);
             all = all.And(begin.Error is { } error
-                ? StartDecision.Failed(error, call.Rule.OnError == OnError.Allow)
+                ? StartDecision.Failed(error, call.Rule.OnError != OnError.Deny)
                 : StartDecision.Of(begin.IsStale ? StartAnswer.Unspaced : begin.Value));
             if (all.Outcome != PermitOutcome.Started)
             {

@@ -10,7 +10,8 @@ namespace Throttle.Core.Engine;
 
 /// <summary>
 /// The metrics of a throttle, on the meter <c>Throttle</c>:
-/// <c>throttle.decisions</c> by rule and outcome (<c>allowed</c>, <c>refused</c>, <c>shadow_refused</c>, <c>error</c>);
+/// <c>throttle.decisions</c> by rule and outcome (<c>allowed</c>, <c>refused</c>, <c>shadow_refused</c>, <c>error</c>), and
+/// <c>throttle.decisions.local</c>, those of them by <see cref="OnError.Local"/>;
 /// <c>throttle.permits</c>, the permits granted, and <c>throttle.permits.returned</c>, by rule;
 /// <c>throttle.requests</c> by outcome (<c>allowed</c>, <c>refused</c>), and <c>throttle.requests.unmatched</c>, the requests that matched no rule;
 /// <c>throttle.work</c> by rule and outcome (<c>queued</c>, <c>refused</c>, <c>delivered</c>, <c>retried</c>, <c>expired</c>,
@@ -30,6 +31,7 @@ public sealed class ThrottleInstruments : IDisposable
     private static readonly string[] WorkOutcomes = ["queued", "refused", "delivered", "retried", "expired", "failed", "cancelled", "dropped"];
 
     private readonly Counter<long> _work;
+    private readonly Counter<long> _local;
     private readonly Histogram<double> _duration;
 
     /// <summary>Creates the metrics of one throttle.</summary>
@@ -42,6 +44,7 @@ public sealed class ThrottleInstruments : IDisposable
         Meter.CreateObservableCounter("throttle.permits.returned", MeasureReturned, "{permit}", "Permits that callers gave back, by rule.");
         Usage.Requests.Metric = Meter.CreateObservableCounter("throttle.requests", MeasureRequests, "{request}", "Requests by outcome, however many rules each matched.");
         _duration = Meter.CreateHistogram("throttle.decision.duration", "s", "How long requests took that did not wait for permits, from a sample.", null, Durations);
+        _local = Meter.CreateCounter<long>("throttle.decisions.local", "{decision}", "Decisions by on-error: local, by rule and outcome.");
         _work = Meter.CreateCounter<long>("throttle.work", "{item}", "Work handed over to queues, by rule and what became of it.");
     }
 
@@ -114,11 +117,20 @@ public sealed class ThrottleInstruments : IDisposable
     private void Count(in BucketCall call, UsageOutcome outcome, long permits, in LimiterDecision answer)
     {
         var weight = Usage.Count(call.Set, call.Index, outcome, permits, IsOnlyCounted(call));
+        if (answer.IsLocal)
+        {
+            CountLocal(call, answer.IsAllowed);
+        }
+
         if (Usage.Monitor is { } monitor && (weight > 0 || monitor.IsWatched(call.Key)))
         {
             Note(monitor, call, outcome, answer, weight);
         }
     }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private void CountLocal(in BucketCall call, bool isAllowed) =>
+        _local.Add(1, new("rule", call.Rule.Id), new("outcome", isAllowed ? "allowed" : "refused"));
 
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static void Note(DecisionMonitor monitor, in BucketCall call, UsageOutcome outcome, in LimiterDecision answer, int weight) => monitor.Note(

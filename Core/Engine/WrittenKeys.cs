@@ -58,6 +58,11 @@ internal sealed class WrittenKeys(IRules rules, IBuckets buckets, RequestMatcher
             {
                 known.AddRange(answer.Value!);
             }
+            else if (call.Rule.OnError == OnError.Local)
+            {
+                // All spellings then share one count in this process.
+                known.Add(call with { WrittenKey = null });
+            }
             else
             {
                 failed.Add(call with { WrittenKey = null });

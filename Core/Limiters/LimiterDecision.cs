@@ -33,6 +33,9 @@ public readonly record struct LimiterDecision
     /// <summary>Whether this is a refusal during a pause of the bucket. The flag fits into the padding of this type.</summary>
     internal bool IsPaused { get; init; }
 
+    /// <summary>Whether a bucket in the calling process has answered for the real one. The flag fits into the padding, too.</summary>
+    internal bool IsLocal { get; init; }
+
     /// <summary>The most permits that one call can take.</summary>
     public long Limit { get; }
 
@@ -104,24 +107,33 @@ public readonly record struct LimiterDecision
         IsAllowed ? Refused(level.Limit, level.Remaining, Ticks.PerSecond, level.ResetAfterTicks) : this;
 
     /// <summary>Returns the same answer with another grant.</summary>
-    internal LimiterDecision With(in Grant grant) => new(IsAllowed, NeverFits, Limit, Remaining, WaitTicks, ResetAfterTicks, grant);
+    internal LimiterDecision With(in Grant grant) =>
+        new(IsAllowed, NeverFits, Limit, Remaining, WaitTicks, ResetAfterTicks, grant) { IsLocal = IsLocal };
 
     /// <summary>Returns an allowed answer as it is later, when at most so many ticks are left of its delay.</summary>
     internal LimiterDecision WithDelayLeft(long ticks)
     {
         var passed = Math.Max(0, DelayTicks - Math.Max(0, ticks));
-        return passed == 0 ? this : Allowed(Limit, Remaining, DelayTicks - passed, Math.Max(0, ResetAfterTicks - passed), Grant);
+        return passed == 0
+            ? this
+            : Allowed(Limit, Remaining, DelayTicks - passed, Math.Max(0, ResetAfterTicks - passed), Grant) with { IsLocal = IsLocal };
     }
 
     /// <summary>Returns the decision with more permits left, because some have come back.</summary>
     internal LimiterDecision Plus(long permits) =>
-        new(IsAllowed, NeverFits, Limit, Math.Max(Remaining, Math.Min(Limit, Remaining + permits)), WaitTicks, ResetAfterTicks, Grant);
+        new(IsAllowed, NeverFits, Limit, Math.Max(Remaining, Math.Min(Limit, Remaining + permits)), WaitTicks, ResetAfterTicks, Grant)
+        {
+            IsLocal = IsLocal,
+        };
 
     /// <summary>
     /// Returns the answer as it is when the granted instant has come. That instant may have become earlier in the meantime.
     /// </summary>
-    public LimiterDecision WhenDue(long validAt) => new(
-        IsAllowed, NeverFits, Limit, Remaining, 0, Math.Max(0, ResetAfterTicks - DelayTicks), Grant with { ValidAt = validAt });
+    public LimiterDecision WhenDue(long validAt) =>
+        new(IsAllowed, NeverFits, Limit, Remaining, 0, Math.Max(0, ResetAfterTicks - DelayTicks), Grant with { ValidAt = validAt })
+        {
+            IsLocal = IsLocal,
+        };
 
     /// <summary>
     /// Converts the remaining permits to another algorithm with this limit. The caller handles <see cref="OnChange.Reset"/>.

@@ -66,7 +66,11 @@ internal sealed partial class LocalBuckets : IBuckets, ISharedBuckets, IDisposab
         _bucketless = new(PlacedRule.Removed("unlimited"), _context, _sequence++);
         _sweepTimer = time.CreateTimer(_ => SweepAll(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         _map = NoMaps;
-        _rules.Overrides.Clock = new(Clock);
+        if (options.DatesOverrides)
+        {
+            _rules.Overrides.Clock = new(Clock);
+        }
+
         _rules.Changed += OnRulesChanged;
         _rules.Overrides.Changed += OnOverrideChanged;
         Apply();

@@ -62,6 +62,9 @@ public sealed record LocalThrottleOptions
     /// <summary>The <see cref="MaxBuckets"/> that the user has set; null to follow the memory.</summary>
     internal long? ChosenMaxBuckets { get; init; }
 
+    /// <summary>Whether these buckets date the changes of overrides. They must not if a cluster does.</summary>
+    internal bool DatesOverrides { get; init; } = true;
+
     /// <summary>The bytes of the <see cref="BucketMemory"/>.</summary>
     internal long MemoryBytes { get; init; } = MemoryBudget.ForBuckets;
 }

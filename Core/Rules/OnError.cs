@@ -8,4 +8,10 @@ public enum OnError
 
     /// <summary>Refuse the request, and report the error.</summary>
     Deny,
+
+    /// <summary>
+    /// Count the same limit in the memory of the calling process; see <see cref="Decision.IsLocal"/>. A key then gets at most one more
+    /// limit in each process. Only a rule can have this value.
+    /// </summary>
+    Local,
 }

@@ -34,6 +34,10 @@ internal static class OverflowRules
         {
             add(Field, $"{Field} does not go with prefetch; leave one of them out");
         }
+        else if (rule.OnError == OnError.Local)
+        {
+            add(Field, $"{Field} does not go with on-error local, whose count must not make another rule pay; use allow or deny");
+        }
     }
 
     /// <summary>Returns the fault between a rule and its target; null if there is none.</summary>
@@ -94,6 +98,11 @@ internal static class OverflowRules
         if (UnsuitableLimitOf(target) is { } limit)
         {
             return $"{names}, whose algorithm {limit.Algorithm} cannot pay for another rule; name a balance, a quota or a rate";
+        }
+
+        if (target.OnError == OnError.Local)
+        {
+            return $"{names}, whose on-error is local; give that rule allow or deny";
         }
 
         if (target.Match.Count > 0 || target.InsteadOf.Count > 0)

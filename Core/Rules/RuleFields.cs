@@ -39,7 +39,7 @@ public static class RuleFields
             new WordKind<OnError>(),
             r => r.OnError,
             (r, v) => r with { OnError = v },
-            "Whether the rule fails open or closed."),
+            "Whether the rule fails open, fails closed, or counts in each calling process."),
         new Field<Rule, OnChange>("on-change", new WordKind<OnChange>(), r => r.OnChange, (r, v) => r with { OnChange = v }, "How live buckets are carried over when the numbers change."),
         new Field<Rule, Durability>("durability", new WordKind<Durability>(), r => r.Durability, (r, v) => r with { Durability = v }, "Where a cluster keeps the buckets."),
         new Field<Rule, bool>("across-regions", Kinds.Flag, r => r.AcrossRegions, (r, v) => r with { AcrossRegions = v }, "Whether regions share the buckets; only for a token bucket with one bandwidth."),
@@ -286,6 +286,11 @@ public static class RuleFields
         CheckCallers(rule, add);
         Billing.Check(rule, add);
         OverflowRules.CheckAlone(rule, add);
+        if (rule.OnError == OnError.Local && rule.AllLimits.FirstOrDefault(limit => limit is CreditsSpec or QueueSpec) is { } shared)
+        {
+            add("on-error", $"on-error is local, but algorithm {shared.Algorithm} cannot be counted in each process; use allow or deny");
+        }
+
         if (rule is { Deliver: not null, Limit: not (QueueSpec or null) })
         {
             add("deliver", $"deliver goes with the algorithm queue, not with {rule.Limit.Algorithm}");

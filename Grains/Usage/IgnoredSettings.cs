@@ -30,6 +30,7 @@ internal sealed partial class IgnoredSettings(ILogger<IgnoredSettings> log)
         { Limit: FixedWindowSpec { BillingDayBy: not null } } when !CallerText.HasCycle(request.Plan) => "the billing day",
         { Plans: not null } when request.Plan is null => "the default limit for callers without a plan",
         { OnError: OnError.Allow } when status == BucketStatus.Failed => "'on-error: allow'",
+        { OnError: OnError.Local } when status == BucketStatus.Failed => "'on-error: local'",
         _ when rule.NormalizeKey(request.Key) != request.Key => "the conversion of the key",
         _ => null,
     };

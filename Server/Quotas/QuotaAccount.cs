@@ -64,7 +64,8 @@ internal sealed class QuotaAccount
     {
         var granted = rule.Limiter;
         var grant = granted.Grant with { Permits = granted.Grant.Permits / whole * part };
-        return new(rule.Rule, rule.Key, LimiterDecision.Allowed(granted.Limit, granted.Remaining, 0, granted.ResetAfterTicks, grant));
+        var unused = LimiterDecision.Allowed(granted.Limit, granted.Remaining, 0, granted.ResetAfterTicks, grant);
+        return new(rule.Rule, rule.Key, unused with { IsLocal = granted.IsLocal });
     }
 
     private sealed record Lot(Decision Granted, long Requests, long CountsUntil);

@@ -30,7 +30,7 @@ internal static class DecisionReply
         var at = decision.IsAllowed && rules.Count > 0 ? decision.At : (DateTimeOffset?)null;
         var retry = Retry(decision.IsAllowed, decision.NeverFits, decision.RetryHint);
         var rest = new Rest(at, decision.Lease, decision.Hold, decision.Error, Mode: null, decision.Reason, decision.IsRepeated, isUnknown, isUnknown ? id : null);
-        rest = rest with { PaidBy = decision.PaidBy, IsEmptyRefund = isEmptyRefund };
+        rest = rest with { PaidBy = decision.PaidBy, IsEmptyRefund = isEmptyRefund, IsLocal = decision.IsLocal };
         WriteHead(writer, decision.IsAllowed, rest);
         WriteLevel(writer, decision.Rule, decision.Key, decision.Error is null ? (decision.Limit, decision.Remaining) : null);
         WriteTimes(writer, retry, decision.ResetAfter, decision.Delay);
@@ -43,7 +43,7 @@ internal static class DecisionReply
         var isAllowed = said.IsAllowed || said.Rule.Mode != RuleMode.Enforce;
         var at = said.IsAllowed && said.Limiter.Grant.Permits > 0 ? Core.Time.Ticks.ToInstant(said.Limiter.Grant.ValidAt) : (DateTimeOffset?)null;
         var mode = said.Rule.Mode switch { RuleMode.Enforce => null, RuleMode.Shadow => "shadow", _ => "off" };
-        var rest = new Rest(at, said.Lease, Hold: null, said.Error, mode, (said.Rule.Limit as BlockSpec)?.Reason);
+        var rest = new Rest(at, said.Lease, Hold: null, said.Error, mode, (said.Rule.Limit as BlockSpec)?.Reason) { IsLocal = said.IsLocal };
         WriteHead(writer, isAllowed, rest);
         WriteLevel(writer, said.Rule, said.Key, said.Error is null ? (said.Limiter.Limit, said.Limiter.Remaining) : null);
         WriteTimes(writer, Retry(isAllowed, said.Limiter.NeverFits, said.RetryHint), said.ResetAfter, said.Delay);
@@ -112,6 +112,11 @@ internal static class DecisionReply
         {
             WriteNumber(writer, "returned"u8, 0);
         }
+
+        if (rest.IsLocal)
+        {
+            WriteNumber(writer, "local"u8, 1);
+        }
     }
 
     private static void WriteIfAny(RespWriter writer, ReadOnlySpan<byte> name, string? value)
@@ -159,8 +164,10 @@ internal static class DecisionReply
 
         public bool IsEmptyRefund { get; init; }
 
+        public bool IsLocal { get; init; }
+
         public int Count => (At is null ? 0 : 1) + (Lease is null ? 0 : 1) + (Hold is null ? 0 : 1) + (Error is null ? 0 : 1) + (Mode is null ? 0 : 1) + (Reason is null ? 0 : 1)
             + (IsRepeated ? 1 : 0) + (IsOutcomeUnknown ? 1 : 0) + (Id is null ? 0 : 1) + (PaidBy is null ? 0 : 1)
-            + (IsEmptyRefund ? 1 : 0);
+            + (IsEmptyRefund ? 1 : 0) + (IsLocal ? 1 : 0);
     }
 }

@@ -15,8 +15,9 @@ using Wire = Throttle.Remote.Protocol;
 namespace Throttle.Server.Remote;
 
 /// <summary>
-/// Tells the client of one stream which rules have <c>on-error: deny</c>, so that it can apply them in an outage. The patterns of conditions may be
-/// secrets, so only a caller that may read all rules gets them. Others get the names of the attributes that the conditions test.
+/// Tells the client of one stream which rules have <c>on-error: deny</c> or <c>local</c>, so that it can apply them in an outage.
+/// The patterns of conditions may be secrets, so only a caller that may read all rules gets them. Others get the names
+/// of the attributes that the conditions test.
 /// </summary>
 internal sealed class FailClosedFeed(IRules rules, HttpContext context)
 {
@@ -39,30 +40,33 @@ internal sealed class FailClosedFeed(IRules rules, HttpContext context)
         return string.Equals(known, _tag, StringComparison.Ordinal) ? null : message;
     }
 
-    private static bool FailsClosed(Rule rule) =>
-        rule is { OnError: OnError.Deny, Mode: RuleMode.Enforce } && rule.AllLimits.Any(limit => limit is not UnlimitedSpec);
+    private static bool AppliesInOutage(Rule rule) =>
+        rule is { OnError: not OnError.Allow, Mode: RuleMode.Enforce } && rule.AllLimits.Any(limit => limit is not UnlimitedSpec);
 
     private static Wire.FailClosedRules WholeOf(RuleSet set)
     {
-        var needed = set.Rules.Where(rule => FailsClosed(rule) || rule.InsteadOf.Count > 0).Select(set.AsMatched).ToList();
+        var needed = set.Rules.Where(rule => AppliesInOutage(rule) || rule.InsteadOf.Count > 0).Select(set.AsMatched).ToList();
         var ids = needed.Select(rule => rule.Id).ToHashSet(StringComparer.Ordinal);
         return Tagged(set, isWhole: true, needed.Select(rule => new Wire.FailClosedRule
         {
             Rule = rule.Id,
             Terms = RuleTerms.WriteWhole(rule with { InsteadOf = [.. rule.InsteadOf.Where(ids.Contains)] }),
-        }));
+        }), local: []);
     }
 
     private static Wire.FailClosedRules OutlineOf(RuleSet set)
     {
         var exceptions = set.Rules.SelectMany(rule => rule.InsteadOf, (rule, id) => (rule, id)).ToLookup(pair => pair.id, pair => pair.rule, StringComparer.Ordinal);
-        return Tagged(set, isWhole: false, set.Rules.Where(FailsClosed).Select(set.AsMatched).Select(rule => new Wire.FailClosedRule
+        var outlines = set.Rules.Where(AppliesInOutage).Select(set.AsMatched).ToLookup(rule => rule.OnError, rule => new Wire.FailClosedRule
         {
             Rule = rule.Id,
-            Terms = RuleTerms.Write(rule),
+            Terms = rule.OnError == OnError.Local
+                ? RuleTerms.WriteWhole(rule with { Match = [], OnlyByName = false, InsteadOf = [] })
+                : RuleTerms.Write(rule),
             Conditional = rule.Match.Count > 0 || rule.OnlyByName || exceptions.Contains(rule.Id) || DecidingAttributes(rule).Any(),
             Attributes = { exceptions[rule.Id].Prepend(rule).SelectMany(DecidingAttributes).Distinct(StringComparer.Ordinal) },
-        }));
+        });
+        return Tagged(set, isWhole: false, outlines[OnError.Deny], outlines[OnError.Local]);
     }
 
     /// <summary>Returns the attributes whose values decide whether a rule limits a request. Those that it only needs to find or to miss are left out.</summary>
@@ -72,10 +76,12 @@ internal sealed class FailClosedFeed(IRules rules, HttpContext context)
         .Concat(rule.Percent < 100 ? rule.Key.Select(part => part.Attribute) : [])
         .Concat(rule.Plans is { } plans && rule.AllLimits.Any(limit => limit is UnlimitedSpec) ? [plans.By] : []);
 
-    private static Wire.FailClosedRules Tagged(RuleSet set, bool isWhole, IEnumerable<Wire.FailClosedRule> rules)
+    private static Wire.FailClosedRules Tagged(
+        RuleSet set, bool isWhole, IEnumerable<Wire.FailClosedRule> rules, IEnumerable<Wire.FailClosedRule> local)
     {
         // The version is hashed, too: conditions that the message hides may have changed, and the client must then learn them anew.
         var message = new Wire.FailClosedRules { Tag = FormattableString.Invariant($"{set.Version}"), Whole = isWhole, Rules = { rules } };
+        message.LocalRules.Add(local);
         message.Tag = Convert.ToHexString(SHA256.HashData(message.ToByteArray()), 0, 16);
         return message;
     }
@@ -83,9 +89,13 @@ internal sealed class FailClosedFeed(IRules rules, HttpContext context)
     private Wire.FailClosedRules MessageOf(RuleSet set)
     {
         var outline = Outlines.GetValue(set, OutlineOf);
-        return context.User.Identity is CallerIdentity { Token: { IsLimited: true } token } ? Tagged(set, isWhole: false, outline.Rules.Where(one => token.Covers(one.Rule)))
-            : outline.Rules.Count > 0 && MayReadAll() ? Wholes.GetValue(set, WholeOf)
-            : outline;
+        if (context.User.Identity is CallerIdentity { Token: { IsLimited: true } token })
+        {
+            var covered = outline.Rules.Where(one => token.Covers(one.Rule));
+            return Tagged(set, isWhole: false, covered, outline.LocalRules.Where(one => token.Covers(one.Rule)));
+        }
+
+        return outline.Rules.Count + outline.LocalRules.Count > 0 && MayReadAll() ? Wholes.GetValue(set, WholeOf) : outline;
     }
 
     /// <remarks>The authentication of a request is cached, and a stream can outlive its token. So the token is checked here, at each change.</remarks>

@@ -84,7 +84,8 @@ internal sealed class RemoteRequests(IRules rules, SetupLog setup, MiddlewareAtt
         var answers = new List<RuleDecision>();
         foreach (var one in granted.Rules)
         {
-            if (one.Grant is not { Permits: >= 0 and <= Limits.MaxPermits, ValidAt: >= 0 and <= Ticks.MaxInstant })
+            if (one.Grant is not { Permits: >= 0 and <= Limits.MaxPermits, ValidAt: >= 0 and <= Ticks.MaxInstant }
+                || one.Grant.LocalPermits is < 0 or > Limits.MaxPermits)
             {
                 throw Invalid("granted", "not an answer", "the rules of an answer to a request with_grants");
             }
@@ -97,7 +98,7 @@ internal sealed class RemoteRequests(IRules rules, SetupLog setup, MiddlewareAtt
 
             // This time tells the bucket whether the permits came from its balance or from its quota. A client may have left the field out.
             var resetAfter = one.ResetAfter is null && terms.Limit is not CreditsSpec ? 0 : Math.Max(0, MessageTime.ReadEnd(one.ResetAfter));
-            var limiter = LimiterDecision.Allowed(0, 0, 0, resetAfter, RuleMessages.Read(one.Grant));
+            var limiter = LimiterDecision.Allowed(0, 0, 0, resetAfter, RuleMessages.Read(one.Grant)) with { IsLocal = one.Local };
             answers.Add(new(terms, one.Key, limiter) { PaidBy = one.PaidBy.Length > 0 ? one.PaidBy : null });
         }
 

@@ -33,6 +33,7 @@ internal static class RuleMessages
             Override = answer.Rule.Override?.Key ?? "",
             Error = answer.Error?.ToString() ?? "",
             PaidBy = answer.PaidBy ?? "",
+            Local = answer.IsLocal,
             Grant = withGrant ? GrantOf(answer) : null,
         };
     }
@@ -50,18 +51,19 @@ internal static class RuleMessages
 
         var reset = MessageTime.ReadEnd(answer.ResetAfter);
         var turn = rule.Limit is ConcurrencySpec ? MessageTime.Read(answer.RetryHint).Ticks : 0;
-        return new(rule, answer.Key, answer.NeverFits ? LimiterDecision.TooLarge(answer.Limit, answer.Remaining, reset)
+        var limiter = answer.NeverFits ? LimiterDecision.TooLarge(answer.Limit, answer.Remaining, reset)
             : answer.Allowed ? LimiterDecision.Allowed(answer.Limit, answer.Remaining, MessageTime.Read(answer.Delay).Ticks, reset, Read(grant))
             : LimiterDecision.Refused(answer.Limit, answer.Remaining, MessageTime.Read(answer.RetryAfter).Ticks, reset)
-                .WithNextPermitAfter(turn))
-        {
-            PaidBy = answer.PaidBy.Length > 0 ? answer.PaidBy : null,
-        };
+                .WithNextPermitAfter(turn);
+        return new(rule, answer.Key, limiter with { IsLocal = answer.Local }) { PaidBy = answer.PaidBy.Length > 0 ? answer.PaidBy : null };
     }
 
     /// <summary>Reads a grant.</summary>
     public static Grant Read(Wire.Grant grant) => new(
-        grant.Permits, grant.ValidAt, grant.HasExpiresAt ? grant.ExpiresAt : Ticks.Never, grant.Lease.Length == 16 ? new(grant.Lease.Span) : default);
+        Math.Max(grant.Permits, grant.LocalPermits),
+        grant.ValidAt,
+        grant.HasExpiresAt ? grant.ExpiresAt : Ticks.Never,
+        grant.Lease.Length == 16 ? new(grant.Lease.Span) : default);
 
     private static Wire.Grant GrantOf(in RuleDecision answer)
     {
@@ -75,6 +77,10 @@ internal static class RuleMessages
         if (grant.LeaseId != default)
         {
             message.Lease = ByteString.CopyFrom(grant.LeaseId.ToByteArray());
+        }
+        else if (answer.IsLocal)
+        {
+            (message.Permits, message.LocalPermits) = (0, grant.Permits);
         }
 
         return message;

@@ -15,6 +15,9 @@ internal static class RuleTerms
 {
     private const int MaxKnown = 10_000;
 
+    // It follows all other parts. Clients up to release 0.4.0 ignore it, and read on-error as allow.
+    private const string CountsLocally = "local";
+
     private static readonly ConditionalWeakTable<Rule, string> Written = new();
     private static readonly ConcurrentDictionary<(string Id, string Terms), Rule> Known = new();
 
@@ -33,6 +36,11 @@ internal static class RuleTerms
             Limit = rule.Limit is FairShareSpec shares ? shares with { Weights = [] } : rule.Limit,
         };
 
+        if (shown.OnError == OnError.Local)
+        {
+            return WriteLocal(shown, rule.Override?.Key);
+        }
+
         // Clients of release 0.1.0 read the first three parts. The whole rule follows if it has newer fields.
         var plain = RuleFields.PackWithoutExtensions(shown);
         var whole = plain.FirstExtension is null ? [] : PartsOf(RuleFields.Pack(shown));
@@ -45,7 +53,9 @@ internal static class RuleTerms
         // Clients of release 0.2.0 cannot read the field. A condition that no request meets has the same effect.
         var match = rule.OnlyByName ? [Condition.Present("only-by-name")] : rule.Match;
         var shown = rule with { Deliver = null, OnlyByName = false, Overflow = null, Match = match };
-        return new JsonArray([.. PartsOf(RuleFields.Pack(shown)), null]).ToJsonString();
+        return shown.OnError == OnError.Local
+            ? WriteLocal(shown, overrideKey: null)
+            : new JsonArray([.. PartsOf(RuleFields.Pack(shown)), null]).ToJsonString();
     }
 
     /// <summary>Reads what <see cref="Write"/> wrote. Equal terms are one rule.</summary>
@@ -76,12 +86,21 @@ internal static class RuleTerms
                 id,
                 [.. parts[first]!.AsArray().Select(number => (long)number!)],
                 [.. parts[first + 1]!.AsArray().Select(text => (string?)text)]);
+            rule = parts.Count > 5 && (string?)parts[5] == CountsLocally ? rule with { OnError = OnError.Local } : rule;
             return (string?)parts[2] is { } key ? rule with { Override = new(id, key, rule.Limit, EditNote.Program) } : rule;
         }
         catch (Exception e) when (e is not FormatException)
         {
             throw new FormatException($"The terms of rule '{ShownText.Of(id)}' cannot be read: the client and the server have different versions.", e);
         }
+    }
+
+    private static string WriteLocal(Rule rule, string? overrideKey)
+    {
+        var open = rule with { OnError = OnError.Allow };
+        var plain = RuleFields.PackWithoutExtensions(open);
+        var first = PartsOf((plain.Numbers, plain.Texts));
+        return new JsonArray([.. first, overrideKey, .. PartsOf(RuleFields.Pack(open)), CountsLocally]).ToJsonString();
     }
 
     private static JsonNode[] PartsOf((long[] Numbers, string?[] Texts) pack) =>

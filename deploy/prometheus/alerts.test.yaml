@@ -163,6 +163,28 @@ tests:
               summary: The rule per-user cannot be asked, so its on-error decides more than 1 % of its requests.
               runbook: docs/operations.md#throttleerrors
 
+  - name: a rule that counts locally is reported, unless that is rare
+    interval: 1m
+    input_series:
+      - series: throttle_decisions_total{job="throttle", instance="a", rule="login", outcome="allowed"}
+        values: 0+1000x15
+      - series: throttle_decisions_local_total{job="throttle", instance="a", rule="login", outcome="allowed"}
+        values: 0+20x15
+      - series: throttle_decisions_total{job="throttle", instance="a", rule="search", outcome="allowed"}
+        values: 0+1000x15
+      - series: throttle_decisions_local_total{job="throttle", instance="a", rule="search", outcome="allowed"}
+        values: 0+5x15
+    alert_rule_test:
+      - eval_time: 12m
+        alertname: ThrottleErrors
+        exp_alerts:
+          - exp_labels:
+              rule: login
+              severity: critical
+            exp_annotations:
+              summary: The rule login cannot be asked, so its on-error decides more than 1 % of its requests.
+              runbook: docs/operations.md#throttleerrors
+
   - name: one shed request on a quiet server wakes nobody, but a server that sheds everything does
     interval: 1m
     input_series:

@@ -50,6 +50,8 @@ groups:
         expr: |
           sum by (rule) (rate(throttle_decisions_total{outcome="error"}[5m]))
             > 0.01 * sum by (rule) (rate(throttle_decisions_total[5m]))
+          or sum by (rule) (rate(throttle_decisions_local_total[5m]))
+            > 0.01 * sum by (rule) (rate(throttle_decisions_total[5m]))
         for: 2m
         labels:
           severity: critical

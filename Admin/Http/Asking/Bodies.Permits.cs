@@ -60,6 +60,7 @@ internal static partial class Bodies
     /// <param name="PaidBy">The rule that has paid because another one overflowed; otherwise missing.</param>
     /// <param name="RetryHint">Seconds until a retry makes sense, as a lease can come back early. Missing if it
     /// equals retryAfter.</param>
+    /// <param name="Local">True if this server has counted for a bucket that could not be asked; otherwise missing.</param>
     public sealed record Answer(
         bool Allowed,
         [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] bool? Matched,
@@ -82,7 +83,8 @@ internal static partial class Bodies
         [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] bool? OutcomeUnknown = null,
         [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Id = null,
         [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? PaidBy = null,
-        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] decimal? RetryHint = null);
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] decimal? RetryHint = null,
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] bool? Local = null);
 
     /// <summary>The decision of one rule.</summary>
     /// <param name="Rule">The rule's id.</param>
@@ -99,6 +101,7 @@ internal static partial class Bodies
     /// <param name="Lease">The lease that holds the permits.</param>
     /// <param name="Error">The reason why the rule could not be asked.</param>
     /// <param name="PaidBy">The rule that has paid because this one overflowed; otherwise missing.</param>
+    /// <param name="Local">True if this server has counted for the bucket, by on-error: local; otherwise missing.</param>
     public sealed record RuleAnswer(
         string Rule,
         string Key,
@@ -113,7 +116,8 @@ internal static partial class Bodies
         bool NeverFits,
         [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Lease,
         [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Error,
-        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? PaidBy = null);
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? PaidBy = null,
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] bool? Local = null);
 
     /// <summary>The answer to a faulty request in a batch.</summary>
     /// <param name="Error">The fault of the request.</param>

@@ -89,6 +89,7 @@ public static class DecisionJson
             writer.WriteString("error"u8, error.ToString());
         }
 
+        WriteLocal(writer, decision.IsLocal);
         writer.WriteStartArray("rules"u8);
         for (var i = 0; i < rules.Count; i++)
         {
@@ -164,7 +165,16 @@ public static class DecisionJson
         }
 
         WriteError(writer, rule);
+        WriteLocal(writer, rule.IsLocal);
         writer.WriteEndObject();
+    }
+
+    private static void WriteLocal(Utf8JsonWriter writer, bool isLocal)
+    {
+        if (isLocal)
+        {
+            writer.WriteBoolean("local"u8, true);
+        }
     }
 
     private static void WritePayer(Utf8JsonWriter writer, string? payer)

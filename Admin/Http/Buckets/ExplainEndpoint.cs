@@ -54,7 +54,7 @@ internal sealed class ExplainEndpoint(
             Explanation.Of(found, bucket, one, holders, standing, assumed, now)
                 + Explanation.OfStore(bucket.Rule, storeFault)
                 + Explanation.OfRestingOverride(found, rules.Overrides.Get(found.BucketsId, KeyPattern.Write(name), now)),
-            one.Rules.All(answer => answer.IsAllowed) && (storeFault is null || found.OnError == OnError.Allow),
+            one.Rules.All(answer => answer.IsAllowed) && (storeFault is null || found.OnError != OnError.Deny),
             hasBucket ? bucket.Limiter.Remaining : null,
             hasBucket ? bucket.Limiter.Limit : null,
             RetryAfterOf(one),

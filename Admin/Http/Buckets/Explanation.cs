@@ -64,7 +64,14 @@ internal static class Explanation
     /// <summary>Returns the sentences to append while the store of a persisted rule fails; none without a fault.</summary>
     public static string OfStore(Rule rule, string? fault) => fault is null
         ? ""
-        : $" But the grant cannot be stored now, so the rule's on-error {(rule.OnError == OnError.Allow ? "allows" : "refuses")} it. {fault}";
+        : $" But the grant cannot be stored now, so the rule's on-error {VerbOf(rule.OnError)} it. {fault}";
+
+    private static string VerbOf(OnError onError) => onError switch
+    {
+        OnError.Allow => "allows",
+        OnError.Deny => "refuses",
+        _ => "has the server count",
+    };
 
     /// <summary>Returns the sentence to append if the key has an override that its rule cannot follow; otherwise nothing.</summary>
     public static string OfRestingOverride(Rule rule, KeyOverride? own) =>

@@ -21,6 +21,9 @@ public sealed record ReturnOp(Grant Grant) : IBucketOp<ReturnResult>
     /// <summary>Whether the instant of the permits has passed unused. A part that has refilled since may stay taken.</summary>
     internal bool IsOverdue { get; init; }
 
+    /// <summary>Whether the grant is <see cref="LimiterDecision.IsLocal"/>. Such an operation never leaves its process.</summary>
+    internal bool IsLocal { get; init; }
+
     /// <summary>The receipt that keeps owed credits from coming back twice; empty for none.</summary>
     internal Guid ReceiptId { get; init; }
 
@@ -38,12 +41,15 @@ public sealed record ReturnOp(Grant Grant) : IBucketOp<ReturnResult>
     internal static ReturnOp OfOverdue(in LimiterDecision granted)
     {
         var isTimeless = granted.ResetAfterTicks == Ticks.Never || granted.Grant.LeaseId != default;
-        return isTimeless ? Of(granted) : new(granted.Grant) { IsOfBalance = false, IsOverdue = true };
+        return isTimeless ? Of(granted) : new(granted.Grant) { IsOfBalance = false, IsOverdue = true, IsLocal = granted.IsLocal };
     }
 
     /// <summary>Returns the grant of an answer to where it came from, even if the key has another plan by now. Only a balance never refills.</summary>
-    internal static ReturnOp Of(in LimiterDecision granted) =>
-        new(granted.Grant) { IsOfBalance = granted.ResetAfterTicks == 0 ? null : granted.ResetAfterTicks == Ticks.Never };
+    internal static ReturnOp Of(in LimiterDecision granted) => new(granted.Grant)
+    {
+        IsOfBalance = granted.ResetAfterTicks == 0 ? null : granted.ResetAfterTicks == Ticks.Never,
+        IsLocal = granted.IsLocal,
+    };
 
     /// <inheritdoc/>
     public ReturnResult Run<TState>(ref BucketRef<TState> bucket)

@@ -20,6 +20,8 @@ internal sealed class Scene : IAsyncDisposable
         _number = hosts.NextCell();
     }
 
+    public bool HasCluster => _engine is ClusterEngine;
+
     public Caller Ann => Customer("ann");
 
     public Caller Bob => Customer("bob");

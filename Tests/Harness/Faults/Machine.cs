@@ -31,13 +31,6 @@ internal sealed class Machine(string name, IPAddress address)
             """);
     }
 
-    /// <summary>Drops the packets that other machines send to a port of this one.</summary>
-    public Task ClosePortAsync(int port) => NftAsync($$"""
-        table inet cut {
-          chain received { type filter hook input priority 0; iifname eth0 tcp dport {{port}} drop; }
-        }
-        """);
-
     /// <summary>Lets all packets pass again.</summary>
     public Task HealAsync() => NftAsync("delete table inet cut");
 

@@ -8,8 +8,6 @@ namespace Throttle.Tests.Harness.Outages;
 /// <param name="HurtAsync">Causes the fault.</param>
 internal sealed record Outage(string Name, string Event, Func<FaultCluster, Task> HurtAsync)
 {
-    private const int SiloPort = 11111;
-
     public int Silos { get; init; } = 3;
 
     /// <summary>Whether no silo has the store, so that only buckets in memory can answer.</summary>
@@ -19,7 +17,6 @@ internal sealed record Outage(string Name, string Event, Func<FaultCluster, Task
     [
         new("store", "one of two silos loses the store", cluster => CutAsync(cluster, cluster.Storage)) { Silos = 2 },
         new("link", "the link between two of three silos breaks", cluster => CutAsync(cluster, cluster.Silos[0])),
-        new("port", "a firewall closes the silo port of one of three", cluster => cluster.Silos[^1].Machine.ClosePortAsync(SiloPort)),
         new("down", "the store is silent for all", cluster => cluster.Storage.Machine.CutAsync()) { IsStoreDown = true },
         new("drain", "the same, and one of two silos is stopped", DrainAsync) { Silos = 2, IsStoreDown = true },
     ];

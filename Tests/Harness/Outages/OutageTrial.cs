@@ -18,7 +18,7 @@ internal static class OutageTrial
     // By then, one call has timed out, and one probe.
     private static readonly TimeSpan UntilKnown = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Slow = TimeSpan.FromSeconds(1);
-    private static readonly string[] Choices = ["allow", "deny"];
+    private static readonly string[] Choices = ["allow", "deny", "local"];
     private static readonly string[] Limits = [.. LoadKey.Durabilities.SelectMany(kept => Choices.Select(choice => $"{kept}-{choice}"))];
 
     private static string Rules => string.Join('\n', [

@@ -1,0 +1,206 @@
+using Throttle.Core.Buckets;
+using Throttle.Core.Buckets.Ops;
+using Throttle.Core.Budgets;
+using Throttle.Core.Engine;
+using Throttle.Core.Limiters;
+using Throttle.Core.Rules;
+using Throttle.Core.Time;
+
+namespace Throttle.Core.Local;
+
+/// <summary>Lets a bucket in this process answer for one that fails, if its rule says <see cref="OnError.Local"/>. Safe for concurrent use.</summary>
+/// <remarks>Such a bucket stays until it has refilled, so a second outage does not begin with a second limit.</remarks>
+/// <param name="real">The buckets that may fail.</param>
+/// <param name="rules">Their rules.</param>
+/// <param name="time">The clock.</param>
+/// <param name="memoryBytes">The most memory of the buckets in this process; 0 for the default.</param>
+internal sealed class FallbackBuckets(IBuckets real, IRules rules, TimeProvider time, long memoryBytes = 0) : IBuckets, IDisposable
+{
+    private const int PartsOfBucketMemory = 8;
+
+    private readonly Lock _creating = new();
+    private readonly LocalGrants _grants = new();
+    private volatile LocalBuckets? _local;
+
+    (TimeSpan Longest, TimeProvider Time)? IBuckets.ShadowWait => real.ShadowWait;
+
+    bool IBuckets.AreRemote => real.AreRemote;
+
+    bool IBuckets.HaveOlderOwner => real.HaveOlderOwner;
+
+    private LocalBuckets Local => _local ?? CreateLocal();
+
+    public bool TryAcquire(in BucketCall call, out LimiterDecision decision) => real.TryAcquire(call, out decision);
+
+    bool IBuckets.TryAcquireAll(ReadOnlySpan<BucketCall> calls, Span<Answer<LimiterDecision>> answers) =>
+        real.TryAcquireAll(calls, answers);
+
+    Task<ITurn?> IBuckets.TakeTurnAsync(string line, TimeSpan patience, CancellationToken cancellationToken) =>
+        real.TakeTurnAsync(line, patience, cancellationToken);
+
+    public ValueTask<Answer<LimiterDecision>> AcquireAsync(
+        BucketCall call, long maxWaitTicks, bool waitUntilDue, CancellationToken cancellationToken) => FallsBack(call)
+        ? AcquireEitherAsync(call, maxWaitTicks, waitUntilDue, cancellationToken)
+        : real.AcquireAsync(call, maxWaitTicks, waitUntilDue, cancellationToken);
+
+    /// <summary>The engine asks for several buckets by <see cref="IBuckets.AnswerAsync"/>.</summary>
+    public ValueTask<Answer<LimiterDecision>[]> AcquireAllAsync(
+        BucketCall[] calls, long maxWaitTicks, bool waitUntilDue, CancellationToken cancellationToken) => throw new NotSupportedException();
+
+    ValueTask<bool> IBuckets.AnswerAsync(BucketRequests all, Range[] requests, CancellationToken cancellationToken) =>
+        Array.Exists(all.Calls, call => FallsBack(call))
+            ? AnswerEitherAsync(all, requests, cancellationToken)
+            : real.AnswerAsync(all, requests, cancellationToken);
+
+    async Task<Answer<LimiterDecision>[]> IBuckets.ReturnAsync(BucketRequests all, List<int> places)
+    {
+        var areLocal = places.ToLookup(place => all.Answers[place].Value.IsLocal);
+        var states = await real.ReturnAsync(all, [.. areLocal[false]]).ConfigureAwait(false);
+        foreach (var place in areLocal[true])
+        {
+            var returned = Local.Run(all.Calls[place], ReturnOp.Of(all.Answers[place].Value));
+            states[place] = returned.IsAnswered ? new(returned.Value.Present with { IsLocal = true }) : returned.Without<LimiterDecision>();
+        }
+
+        return states;
+    }
+
+    public ValueTask<Answer<TResult>> RunAsync<TResult>(BucketCall call, IBucketOp<TResult> op, CancellationToken cancellationToken)
+    {
+        if (op is ReturnOp { IsLocal: true })
+        {
+            return new(Local.Run(call, op));
+        }
+
+        if (_local is { } local && FallsBack(call) && TryRunOnOwnGrant(local, call, op) is { } answer)
+        {
+            return new(answer);
+        }
+
+        return FallsBack(call) && op is AcquireOnceOp or PeekOp { Permits: > 0 }
+            ? RunEitherAsync(call, op, cancellationToken)
+            : real.RunAsync(call, op, cancellationToken);
+    }
+
+    public void Dispose() => _local?.Dispose();
+
+    private static bool FallsBack(in BucketCall call) => call.Rule.OnError == OnError.Local;
+
+    private LocalBuckets CreateLocal()
+    {
+        lock (_creating)
+        {
+            var bytes = memoryBytes > 0 ? memoryBytes : MemoryBudget.ForBuckets / PartsOfBucketMemory;
+            return _local ??= new(rules, new() { TimeProvider = time, MemoryBytes = bytes, DatesOverrides = false });
+        }
+    }
+
+    private async ValueTask<Answer<LimiterDecision>> AcquireEitherAsync(
+        BucketCall call, long maxWaitTicks, bool waitUntilDue, CancellationToken cancellationToken)
+    {
+        var askedAt = time.GetTimestamp();
+        var answer = await real.AcquireAsync(call, maxWaitTicks, waitUntilDue, cancellationToken).ConfigureAwait(false);
+        if (answer.Error is null)
+        {
+            return answer;
+        }
+
+        var waitLeft = Math.Max(0, maxWaitTicks - time.GetElapsedTime(askedAt).Ticks);
+        var local = await Local.AcquireAsync(call, waitLeft, waitUntilDue, cancellationToken).ConfigureAwait(false);
+        return Choose(call, local, answer);
+    }
+
+    private async ValueTask<bool> AnswerEitherAsync(BucketRequests all, Range[] requests, CancellationToken cancellationToken)
+    {
+        var isFinal = await real.AnswerAsync(all, requests, cancellationToken).ConfigureAwait(false);
+        foreach (var request in requests)
+        {
+            foreach (var place in all.PlacesOf(request))
+            {
+                var (call, answer) = (all.Calls[place], all.Answers[place]);
+                if (answer.Error is not null && FallsBack(call) && !all.IsRefused(request))
+                {
+                    all.Answers[place] = Choose(call, Local.Reserve(call, all.MaxWaitTicks), answer);
+                    isFinal = false;
+                }
+            }
+        }
+
+        return isFinal;
+    }
+
+    private async ValueTask<Answer<TResult>> RunEitherAsync<TResult>(
+        BucketCall call, IBucketOp<TResult> op, CancellationToken cancellationToken)
+    {
+        var answer = await real.RunAsync(call, op, cancellationToken).ConfigureAwait(false);
+        if (answer.Error is not { } error)
+        {
+            return answer;
+        }
+
+        if (op is not AcquireOnceOp once)
+        {
+            var peeked = Local.Run(call, (IBucketOp<LimiterDecision>)op);
+            return peeked.IsAnswered ? new((TResult)(object)(peeked.Value with { IsLocal = true })) : answer;
+        }
+
+        var local = Local.Run(call, once);
+        if (local is not { IsAnswered: true, Value.Outcome: not OnceOutcome.NoRoom })
+        {
+            return local.IsStale ? Answer<TResult>.Stale : answer;
+        }
+
+        // The caller sees no failure, so it would leave the real bucket a grant that nobody has.
+        if (error.IsOutcomeUnknown)
+        {
+            var withdraw = new WithdrawOp(once.Request.Id, once.Request.Call, WithdrawCause.Failed);
+            _ = real.RunAsync(call, withdraw, CancellationToken.None).AsTask();
+        }
+
+        return new((TResult)(object)(local.Value with { Decision = Mark(call, local.Value.Decision) }));
+    }
+
+    /// <summary>Returns the local answer. If there is no room for it, the failure stands.</summary>
+    private Answer<LimiterDecision> Choose(in BucketCall call, in Answer<LimiterDecision> local, in Answer<LimiterDecision> failed)
+    {
+        if (local.IsAnswered)
+        {
+            return new(Mark(call, local.Value));
+        }
+
+        return local.IsStale ? local : failed;
+    }
+
+    private LimiterDecision Mark(in BucketCall call, in LimiterDecision local)
+    {
+        _grants.Add(call, local.Grant);
+        return local with { IsLocal = true };
+    }
+
+    /// <summary>Runs an operation that names a lease, a hold or a request.</summary>
+    /// <returns>Null unless the bucket in this process has granted that, so that the real one must not be asked.</returns>
+    private Answer<TResult>? TryRunOnOwnGrant<TResult>(LocalBuckets local, in BucketCall call, IBucketOp<TResult> op)
+    {
+        if (op is RefundOp refund)
+        {
+            var knowsId = refund.Request != default && local.Run(call, new FindRequestOp(refund.Request)).Value.State is not null;
+            return knowsId || _grants.Contains(call, refund.Grant.ValidAt) ? local.Run(call, op) : null;
+        }
+
+        if (op is not (ReturnOp { IsOfLease: true } or RenewOp or SettleOp or WithdrawOp or ResetOp or ResetOnceOp))
+        {
+            return null;
+        }
+
+        // A reset is for both buckets.
+        var answer = local.Run(call, op);
+        var isKnown = answer.Value switch
+        {
+            ReturnResult returned => returned.IsReturned,
+            SettleAnswer settled => settled.Settlement is not null || settled.IsInWrongTerms,
+            long endOrPermits => endOrPermits > 0,
+            _ => false,
+        };
+        return isKnown ? answer : null;
+    }
+}

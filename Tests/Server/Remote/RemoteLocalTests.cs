@@ -1,0 +1,136 @@
+using System.Text.Json.Nodes;
+using Throttle.Core;
+using Throttle.Core.Limiters;
+using Throttle.Core.Rules;
+using Throttle.Remote;
+using Throttle.Remote.Messages;
+using Throttle.Server.Access;
+using Throttle.Tests.Server.Grpc;
+using Throttle.Tests.Server.Http;
+
+namespace Throttle.Tests.Server.Remote;
+
+/// <summary>The client counts the rules with <c>on-error: local</c> while its server is down.</summary>
+public sealed class RemoteLocalTests : IAsyncLifetime, IDisposable
+{
+    private const string Rules = """
+        version: 1
+        rules:
+          - { id: open, key: [user], limit: { algorithm: gcra, rate: 1/h, burst: 1 } }
+          - { id: cards, key: [card], on-error: deny, limit: { algorithm: gcra, rate: 1/h, burst: 9 } }
+          - { id: login, match: { path: /login }, key: [ip], on-error: local, limit: { algorithm: gcra, rate: 1/h, burst: 3 } }
+          - { id: staff, match: { role: staff }, instead-of: [login], limit: { algorithm: unlimited } }
+          - { id: named, only-by-name: true, key: [shop], on-error: local, limit: { algorithm: concurrency, limit: 1, lease: 1m } }
+          - id: plans
+            key: [tenant]
+            on-error: local
+            limit: { by: plan, default: { algorithm: gcra, rate: 1/h, burst: 2 }, gold: { algorithm: gcra, rate: 1/h, burst: 4 } }
+        """;
+
+    private static readonly ThrottleRequest Login = new([("path", "/login"), ("ip", "1")]);
+
+    private readonly TempFolder _folder = new();
+    private readonly string _asker = AccessToken.Create();
+    private readonly string _reader = AccessToken.Create();
+    private TestNode _node = null!;
+    private FaultyLink _link = null!;
+
+    public async Task InitializeAsync()
+    {
+        AccessToken[] tokens =
+        [
+            new("asker", AccessScopes.Ask, AccessToken.HashOf(_asker)),
+            new("reader", AccessScopes.Ask | AccessScopes.Read, AccessToken.HashOf(_reader)),
+        ];
+        await new TokenList(tokens).WriteAsync(_folder.PathOf("tokens.json"), CancellationToken.None);
+        _node = await TestNode.StartAsync(Rules, server =>
+        {
+            GrpcCaller.Listen(server);
+            (server.Options.Tokens, server.Options.AskNeedsToken) = (_folder.PathOf("tokens.json"), true);
+        });
+        _link = new(RemoteHarness.AddressOf(_node.Node));
+    }
+
+    public async Task DisposeAsync()
+    {
+        await _link.DisposeAsync();
+        await _node.DisposeAsync();
+    }
+
+    public void Dispose() => _folder.Dispose();
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Requests_InAnOutage_GetOneLimitOfTheirRules(bool mayRead)
+    {
+        using var throttle = await ConnectAndCutAsync(mayRead);
+        (ThrottleRequest Request, int Allowed)[] rows =
+        [
+            (Login, 3),
+            (new([("path", "/login"), ("ip", "2")]), 3),
+            (new([("path", "/other"), ("ip", "2")]), 6),
+            (new([("path", "/login"), ("ip", "2"), ("role", "staff")]), 6),
+            (new([("user", "1")]), 6),
+            (new([("tenant", "1"), ("plan", "free"), ("user", "1")]), 2),
+            (new([("tenant", "2"), ("plan", "gold")]), 4),
+            (new([("tenant", "3"), ("card", "1")]), 0),
+            (new([("shop", "1")]), 6),
+            (new() { Rule = "named", Key = "1" }, 1),
+            (new ThrottleRequest([("shop", "2"), ("tenant", "4")]).WithRules(["named"]), 1),
+        ];
+
+        var allowed = new List<int>();
+        foreach (var (request, _) in rows)
+        {
+            var decisions = await throttle.ReserveEachAsync([.. Enumerable.Repeat(request, 5)]);
+            allowed.Add(decisions.Append(await throttle.AcquireAsync(request)).Count(decision => decision.IsAllowed));
+        }
+
+        Assert.Equal(rows.Select(row => row.Allowed), allowed);
+        Assert.True(await throttle.PeekAsync(Login) is { IsAllowed: false, IsLocal: true, Error: null, RetryAfter.TotalMinutes: > 50 });
+    }
+
+    [Fact]
+    public async Task Permits_GrantedInAnOutage_ComeBackWithoutTheServer()
+    {
+        using var throttle = await ConnectAndCutAsync(mayRead: false);
+        var plain = await throttle.AcquireAsync(Login);
+        var dated = await throttle.AcquireAsync(Login);
+        var held = await throttle.AcquireAsync(Login with { Id = new("one") });
+        var report = new ThrottleRequest { Rule = "named", Key = "1" };
+        var lease = (await throttle.AcquireAsync(report)).Lease!;
+
+        Assert.True(await throttle.ReturnAsync(plain));
+        Assert.True((await throttle.ReturnAsync(Login, dated.At)).IsReturned);
+        Assert.Equal(0, (await throttle.SettleAsync(held.Hold!, 0))[0].Settlement?.Charged);
+        Assert.NotNull(await throttle.RenewLeaseAsync(lease));
+        Assert.True(await throttle.EndLeaseAsync(lease));
+
+        Assert.True((await throttle.AcquireAsync(Login with { Cost = 3 })).IsAllowed);
+        Assert.True((await throttle.AcquireAsync(report)).IsAllowed);
+    }
+
+    [Fact]
+    public void LocalAnswer_ForAnOlderClient_FailsOpenAndHasNoPermits()
+    {
+        var rule = LimitBy.SlidingLog("login", 3, "1m", "ip") with { OnError = OnError.Local };
+        var granted = LimiterDecision.Allowed(3, 2, 0, 1, new(1, 1)) with { IsLocal = true };
+
+        var message = RuleMessages.Write(new(rule, "1", granted), withGrant: true);
+
+        var known = JsonNode.Parse(message.Grant.Terms)!.AsArray();
+        known.RemoveAt(5);
+        Assert.Equal(rule with { OnError = OnError.Allow }, RuleTerms.Parse("login", known.ToJsonString()));
+        Assert.Equal(0, message.Grant.Permits);
+        Assert.True(RuleMessages.Read(message) is { IsLocal: true, Limiter.Grant.Permits: 1, Rule.OnError: OnError.Local });
+    }
+
+    private async Task<RemoteThrottle> ConnectAndCutAsync(bool mayRead)
+    {
+        var throttle = RemoteThrottle.Create(_link.Address, new() { Token = mayRead ? _reader : _asker });
+        Assert.False((await throttle.AcquireAsync(Login)).IsLocal);
+        await _link.CutAsync();
+        return throttle;
+    }
+}
