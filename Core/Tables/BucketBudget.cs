@@ -45,7 +45,7 @@ public sealed class BucketBudget(long max, Action onAdded)
     public bool TryAdd(long own)
     {
         var count = Interlocked.Increment(ref _count);
-        if (count > max || (own > max - count && !IsOneAlone))
+        if (!Fits(own, count))
         {
             Remove(1);
             return false;
@@ -60,4 +60,9 @@ public sealed class BucketBudget(long max, Action onAdded)
 
     /// <summary>Removes buckets.</summary>
     public void Remove(int buckets) => Interlocked.Add(ref _count, -buckets);
+
+    /// <summary>Whether <see cref="TryAdd"/> would succeed.</summary>
+    internal bool HasRoom(long own) => Fits(own, Count + 1);
+
+    private bool Fits(long own, long count) => count <= max && (own <= max - count || IsOneAlone);
 }

@@ -19,6 +19,7 @@ internal sealed class RowSweep(SiloContext silo, OwnedBuckets owned)
     private const int LeastChecked = 2_000;
     private const int SweepsOfPass = 240;
     private const int CheckedForChange = 4;
+    private const int MostUnpacked = 10_000;
 
     private static readonly TimeSpan CrowdedPause = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
@@ -35,6 +36,7 @@ internal sealed class RowSweep(SiloContext silo, OwnedBuckets owned)
 
     // If full rows could stay again as soon as there are few, most new ones would live long enough for the collector to copy them twice.
     private long _crowdedUntil;
+    private int _nextShard;
 
     public void Start() =>
         silo.Loops.Repeat("The sweep of sleeping buckets", () => silo.Clock.Now < _crowdedUntil ? CrowdedPause : Pause, SweepAsync);
@@ -60,6 +62,8 @@ internal sealed class RowSweep(SiloContext silo, OwnedBuckets owned)
             {
                 Sweep(table, due);
             }
+
+            SweepPacked();
         }
 
         return WakeAsync(due, silo.Draining);
@@ -68,6 +72,16 @@ internal sealed class RowSweep(SiloContext silo, OwnedBuckets owned)
     /// <summary>Starts the grain of a bucket.</summary>
     public async Task ActivateAsync(string grainKey) =>
         await _references.Create(grainKey).LeaveAsync(Guid.Empty, CancellationToken.None).ConfigureAwait(false);
+
+    private void SweepPacked()
+    {
+        var shards = owned.Shards.All;
+        for (int visited = 0, unpacked = 0; visited < shards.Count && unpacked < MostUnpacked; visited++)
+        {
+            _nextShard = (_nextShard + 1) % shards.Count;
+            unpacked += shards[_nextShard].PackedCount > 0 ? shards[_nextShard].SweepPacked() : 0;
+        }
+    }
 
     private bool NeedsSweep(BucketTable table)
     {

@@ -1,5 +1,6 @@
 using Throttle.Core.Engine;
 using Throttle.Grains.Membership;
+using Throttle.Grains.Ownership;
 using Throttle.Grains.Storage;
 
 namespace Throttle.Grains.Outages;
@@ -10,6 +11,7 @@ internal sealed class SiloHealth(
     FaultWatch faults,
     ClusterContact contact,
     PeerLinks links,
+    OwnedBuckets owned,
     IMachineClock clock,
     ThrottleInstruments instruments,
     IStoreHealth? store = null) : IHealthWarning
@@ -20,7 +22,7 @@ internal sealed class SiloHealth(
     {
         get
         {
-            string?[] sentences = [LostContact ?? BrokenLinks, FailingWrites, clock.Warning ?? silo.Clock.Warning];
+            string?[] sentences = [LostContact ?? BrokenLinks, FailingWrites, PackedRows, clock.Warning ?? silo.Clock.Warning];
             return Array.Exists(sentences, sentence => sentence is not null) ? string.Join(' ', sentences.OfType<string>()) : null;
         }
     }
@@ -34,6 +36,10 @@ internal sealed class SiloHealth(
     };
 
     private string? BrokenLinks => links.Unreachable.Length is > 0 and var count ? $"This silo gets no answer from {count} of the others." : null;
+
+    private string? PackedRows => owned.PackedCount is > 0 and var count
+        ? $"This silo has {count} buckets more than fit, so their rules have no room for new keys; add a silo, or memory."
+        : null;
 
     /// <summary>A store of Throttle's own gives the reason itself.</summary>
     private string? FailingWrites => store is null && silo.Storage.AreWritesFailing ? "Writes to the storage fail; see the log." : null;

@@ -31,6 +31,9 @@ internal sealed class BucketTable(string owner, BucketRoom room)
     /// <inheritdoc cref="RoomShare.IsCrowded"/>
     public bool IsCrowded => _share?.IsCrowded == true;
 
+    /// <inheritdoc cref="RoomShare.HasRoom"/>
+    public bool HasRoomForRow => Share.HasRoom;
+
     public BucketEntries Entries { get; } = new(owner);
 
     /// <summary>The entries that have a bucket in memory. A bucket that wakes or falls asleep meanwhile is not missed.</summary>

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using Orleans.Serialization;
 using Throttle.Client.Rules;
 using Throttle.Core;
 using Throttle.Core.Engine;
@@ -15,8 +16,12 @@ namespace Throttle.Grains.Ownership;
 
 /// <summary>The buckets that live on this silo. Safe for concurrent use.</summary>
 internal sealed partial class OwnedBuckets(
-    MonotonicClock clock, BucketRoom room, IOptions<BucketGrainOptions> options, ILogger<OwnedBuckets> log, ClusterRules rules)
-    : IOwnedBuckets
+    MonotonicClock clock,
+    BucketRoom room,
+    IOptions<BucketGrainOptions> options,
+    ILogger<OwnedBuckets> log,
+    ClusterRules rules,
+    Serializer serializer) : IOwnedBuckets
 {
     private readonly ConcurrentDictionary<string, BucketTable> _rules = new(StringComparer.Ordinal);
 
@@ -65,6 +70,11 @@ internal sealed partial class OwnedBuckets(
     public BucketRoom Room => room;
 
     public ClusterRules Rules => rules;
+
+    public Serializer Serializer => serializer;
+
+    /// <summary>The number of rows that are packed in open shards, because their rules have no room.</summary>
+    public long PackedCount => Shards.All.Where(shard => shard.AdmitsKeys).Sum(shard => (long)shard.PackedCount);
 
     public SnapshotReader Reader => field ??= new(this, log);
 

@@ -25,6 +25,9 @@ internal sealed class RoomShare(string name, BucketBudget budget, MemoryShare me
     /// <summary>Whether the activations take a third of the room that the rows leave in this share.</summary>
     public bool IsCrowded => 2 * Volatile.Read(ref _awake) * BucketRoom.OfActivation > memory.FreeForKeys;
 
+    /// <summary>Whether one more bucket would get room.</summary>
+    public bool HasRoom => memory.HasRoomForKey && budget.HasRoom(Count);
+
     /// <summary>How often there was no room for a bucket.</summary>
     public long Refused => Volatile.Read(ref _refused);
 

@@ -14,6 +14,9 @@ internal sealed class Shard(int number, OwnedBuckets owned)
     private readonly Lock _gate = new();
     private readonly Lock _adding = new();
 
+    // The rows without room. While the shard is closed, they belong to its parcel.
+    private readonly ShardOverflow _overflow = new(number, owned);
+
     private volatile ShardState _state;
     private volatile bool _hasKeys;
 
@@ -39,10 +42,13 @@ internal sealed class Shard(int number, OwnedBuckets owned)
     public object? Claim => _claim;
 
     /// <summary>Whether this silo has no buckets of the shard, even if it has its seal.</summary>
-    public bool IsEmpty => !_hasKeys && _parcel is null or { Items.Count: 0 };
+    public bool IsEmpty => !_hasKeys && PackedCount == 0 && _parcel is null or { Items.Count: 0 };
 
     /// <summary>Whether this silo may have buckets of the shard.</summary>
-    public bool HasBuckets => _hasKeys || _parcel is not null;
+    public bool HasBuckets => _hasKeys || PackedCount > 0 || _parcel is not null;
+
+    /// <summary>The number of rows that are packed, because their rules have no room.</summary>
+    public int PackedCount => _overflow.Count;
 
     /// <summary>Whether the next opening needs anything from this silo, if only the fact that the shard is empty.</summary>
     public bool IsHeld => _isWhole || HasBuckets;
@@ -52,19 +58,22 @@ internal sealed class Shard(int number, OwnedBuckets owned)
     /// </summary>
     public long LostAt { get; private set; }
 
-    /// <summary>The rows in the parcel.</summary>
+    /// <summary>The rows in the parcel, and the packed ones.</summary>
     public ShardItem[] Parcel
     {
         get
         {
-            if (_parcel is null)
+            if (_parcel is null && PackedCount == 0)
             {
                 return [];
             }
 
             lock (_gate)
             {
-                return [.. _parcel?.Items ?? []];
+                lock (_adding)
+                {
+                    return [.. _parcel?.Items ?? [], .. _overflow.Packs.SelectMany(pack => pack.Unpack(owned.Serializer))];
+                }
             }
         }
     }
@@ -88,11 +97,11 @@ internal sealed class Shard(int number, OwnedBuckets owned)
     {
         lock (_gate)
         {
-            return _lastMove > move;
+            return Volatile.Read(ref _lastMove) > move;
         }
     }
 
-    /// <summary>Gives a key its first entry, if the state admits it, and the key has none.</summary>
+    /// <summary>Gives a key its first entry, if the state admits it, and the key has none. A packed key gets its own row instead.</summary>
     public bool TryAdd(BucketTable table, string key, OwnedBucket bucket)
     {
         lock (_adding)
@@ -103,7 +112,29 @@ internal sealed class Shard(int number, OwnedBuckets owned)
             }
 
             _hasKeys = true;
+            if (PackedCount > 0 && _overflow.TryUnpack(table, key))
+            {
+                Volatile.Write(ref _lastMove, owned.Shards.CountMove());
+                return false;
+            }
+
             return table.Entries.TryAdd(key, bucket);
+        }
+    }
+
+    /// <summary>Drops the packed rows that have ended, and unpacks those that have room by now.</summary>
+    /// <returns>The number of rows that were looked at.</returns>
+    public int SweepPacked()
+    {
+        lock (_gate)
+        {
+            lock (_adding)
+            {
+                var now = owned.Clock.Now;
+                var items = AdmitsKeys ? _overflow.Take(pack => pack.EndsAt <= now || owned.TableOf(pack.Owner).HasRoomForRow) : [];
+                Place(items);
+                return items.Count;
+            }
         }
     }
 
@@ -208,18 +239,24 @@ internal sealed class Shard(int number, OwnedBuckets owned)
     }
 
     /// <summary>Puts rows of a snapshot into the parcel, before any opening has begun to collect.</summary>
-    public void Restore(ShardPage page)
+    /// <param name="page">The seal, and rows.</param>
+    /// <param name="packs">Further rows.</param>
+    public void Restore(ShardPage page, params PackedRows[] packs)
     {
         lock (_gate)
         {
             TryReceive(_claim, page);
+            lock (_adding)
+            {
+                _overflow.Add(packs);
+            }
         }
     }
 
     /// <summary>Opens the shard, after every other host has given up its buckets.</summary>
     /// <param name="claim">The opening; null on a silo that runs alone.</param>
     /// <param name="latestLoss">The instant of the cluster's latest loss, which counts unless the shard has arrived whole.</param>
-    /// <returns>The rows that have arrived; null if the claim has ended.</returns>
+    /// <returns>The rows that have arrived and are not packed; null if the claim has ended.</returns>
     public IReadOnlyCollection<ShardItem>? TryOpen(object? claim, long latestLoss)
     {
         lock (_gate)
@@ -229,6 +266,12 @@ internal sealed class Shard(int number, OwnedBuckets owned)
                 return null;
             }
 
+            // Only on a silo that runs alone is a shard opened twice.
+            if (_parcel is not null || _state != ShardState.Open)
+            {
+                UnpackIntoParcel();
+            }
+
             if (!_isWhole)
             {
                 // The clock may have been set back while no silo ran.
@@ -236,14 +279,8 @@ internal sealed class Shard(int number, OwnedBuckets owned)
                 _isWhole = true;
             }
 
-            var items = _parcel?.Items ?? [];
-            foreach (var item in items)
-            {
-                Add(item);
-            }
-
+            var items = Place(_parcel?.Items ?? []);
             (_parcel, _leaving, _state) = (null, null, ShardState.Open);
-            _lastMove = items.Count > 0 ? owned.Shards.CountMove() : _lastMove;
             Signal();
             return items;
         }
@@ -281,16 +318,32 @@ internal sealed class Shard(int number, OwnedBuckets owned)
         }
     }
 
-    private void Add(ShardItem item)
+    private List<ShardItem> Place(IReadOnlyCollection<ShardItem> items)
     {
-        if (owned.Reader.TryReadRow(item) is not { } row)
+        if (items.Count == 0)
         {
-            LostAt = owned.Clock.Now;
+            return [];
         }
-        else if (!row.TryEnd(item.Owner, item.Key, owned.Clock.Now, isUrgent: false))
+
+        lock (_adding)
         {
-            _hasKeys = true;
-            owned.TableOf(item.Owner).AddRow(item.Key, row);
+            var placed = _overflow.Place(items, out var isAnyUnreadable);
+            _hasKeys |= placed.Exists(item => owned.TableOf(item.Owner).Entries.Find(item.Key) is not null);
+            LostAt = isAnyUnreadable ? owned.Clock.Now : LostAt;
+            Volatile.Write(ref _lastMove, owned.Shards.CountMove());
+            return placed;
+        }
+    }
+
+    private void UnpackIntoParcel()
+    {
+        if (PackedCount > 0)
+        {
+            lock (_adding)
+            {
+                _parcel ??= new();
+                _overflow.Take(static _ => true).ForEach(_parcel.Add);
+            }
         }
     }
 
@@ -309,6 +362,7 @@ internal sealed class Shard(int number, OwnedBuckets owned)
             return Task.WhenAll(ending);
         }
 
+        UnpackIntoParcel();
         if (_isWhole)
         {
             _parcel ??= new();

@@ -4,4 +4,4 @@ namespace Throttle.Grains.Snapshots;
 /// <param name="Record">The record.</param>
 /// <param name="Whole">The snapshots whose bytes are complete.</param>
 /// <param name="Damaged">The number of other snapshots that this silo has claimed.</param>
-internal sealed record FoundSnapshots(SnapshotRecord Record, List<(SnapshotEntry Entry, byte[] Bytes)> Whole, int Damaged = 0);
+internal sealed record FoundSnapshots(SnapshotRecord Record, List<SnapshotEntry> Whole, int Damaged = 0);

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Orleans.Serialization;
+using Throttle.Core.Budgets;
 using Throttle.Grains.Membership;
 using Throttle.Grains.Ownership;
 
@@ -30,6 +31,7 @@ internal sealed partial class SiloRestore(
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
     private readonly TaskCompletionSource _heldUp = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private UnpackedSnapshots? _unpacked;
     private Task _restoring = Task.CompletedTask;
     private volatile bool _mayHaveClaimed;
 
@@ -52,11 +54,12 @@ internal sealed partial class SiloRestore(
         var running = await FindRunningHostAsync(starting.Token).ConfigureAwait(false);
         var found = running is null && store.IsLasting ? await TakeAsync(starting.Token).ConfigureAwait(false) : new(new(), []);
         LearnLosses(found, isFirst: running is null);
-        foreach (var (entry, bytes) in found.Whole)
+        if (found.Whole is not [])
         {
-            await PackedShards.UnpackAsync(bytes, serializer, entry.StoredAt, silo.Clock.Now, RestoreShard).ConfigureAwait(false);
+            _unpacked!.MoveTo(RestoreShard);
         }
 
+        _unpacked = null;
         if (silo.Options.IsAlone)
         {
             var latestLoss = losses.LatestLoss;
@@ -117,7 +120,7 @@ internal sealed partial class SiloRestore(
         {
             try
             {
-                read ??= await store.ReadAsync(cancellationToken).ConfigureAwait(false);
+                read ??= await ReadAsync(cancellationToken).ConfigureAwait(false);
 
                 // A stop must not come between the claim and its result.
                 _mayHaveClaimed = read.Whole.Count > 0;
@@ -132,6 +135,13 @@ internal sealed partial class SiloRestore(
 
                 return claimed;
             }
+            catch (OutOfMemoryException) when (read is null)
+            {
+                _unpacked = null;
+                throw new OrleansConfigurationException(
+                    $"The buckets of the last stop do not fit into the heap limit of {MemoryBudget.Heap >> 20} MiB. They stay stored; "
+                    + "start this silo with more memory.");
+            }
             catch (Exception e) when (!cancellationToken.IsCancellationRequested)
             {
                 failures++;
@@ -142,6 +152,12 @@ internal sealed partial class SiloRestore(
                 }
             }
         }
+    }
+
+    private Task<FoundSnapshots> ReadAsync(CancellationToken cancellationToken)
+    {
+        var unpacked = _unpacked = new(serializer, silo.Options.MemoryBytes);
+        return store.ReadAsync((entry, bytes) => unpacked.AddAsync(entry, bytes, silo.Clock.Now), cancellationToken);
     }
 
     private void LearnLosses(FoundSnapshots found, bool isFirst)
@@ -174,13 +190,13 @@ internal sealed partial class SiloRestore(
         }
     }
 
-    private void RestoreShard(int number, ShardPage page)
+    private void RestoreShard(int number, ShardPage page, PackedRows[] packs)
     {
         var shard = owned.Shards[number];
-        shard.Restore(page);
+        shard.Restore(page, packs);
 
         // Rows take less memory than a parcel.
-        if (silo.Options.IsAlone && page.Items.Length == page.Seal?.Rows)
+        if (silo.Options.IsAlone && page.Items.Length + packs.Sum(pack => pack.Count) == page.Seal?.Rows)
         {
             shard.TryOpen(claim: null, latestLoss: 0);
         }

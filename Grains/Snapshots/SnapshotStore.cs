@@ -104,17 +104,20 @@ internal sealed partial class SnapshotStore(SiloContext silo, ILocalSiloDetails 
     }
 
     /// <summary>Reads the valid snapshots. They count only after <see cref="ClaimAsync"/>.</summary>
-    public async Task<FoundSnapshots> ReadAsync(CancellationToken cancellationToken)
+    /// <param name="takeAsync">Receives the bytes of each whole snapshot, one after the other.</param>
+    /// <param name="cancellationToken">Ends the read.</param>
+    public async Task<FoundSnapshots> ReadAsync(Func<SnapshotEntry, byte[], Task> takeAsync, CancellationToken cancellationToken)
     {
         var record = await _storage.ReadAsync<SnapshotRecord>(Name, cancellationToken).ConfigureAwait(false) ?? new();
-        var whole = new List<(SnapshotEntry, byte[])>();
+        var whole = new List<SnapshotEntry>();
         foreach (var entry in record.FindValid())
         {
             var pages = await ForEachPageAsync(entry, ReadPageAsync).ConfigureAwait(false);
             var bytes = Join(pages);
             if (HashOf([bytes]) == entry.Hash)
             {
-                whole.Add((entry, bytes));
+                await takeAsync(entry, bytes).ConfigureAwait(false);
+                whole.Add(entry);
             }
         }
 
@@ -139,7 +142,7 @@ internal sealed partial class SnapshotStore(SiloContext silo, ILocalSiloDetails 
             return hasQueues ? new(await ChangeAsync(NoteQueues, cancellationToken).ConfigureAwait(false), []) : read;
         }
 
-        var damaged = valid.Except(read.Whole.Select(snapshot => snapshot.Entry)).ToArray();
+        var damaged = valid.Except(read.Whole).ToArray();
         var record = await ChangeAsync(Claim, cancellationToken).ConfigureAwait(false);
         return record.TakenBy == Self ? new(record, read.Whole, damaged.Length) : new(record, []);
 

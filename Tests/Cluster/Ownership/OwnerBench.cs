@@ -3,6 +3,7 @@ using System.Net;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
+using Orleans.Serialization;
 using Orleans.Storage;
 using Throttle.Client.Rules;
 using Throttle.Core.Buckets;
@@ -33,7 +34,7 @@ internal sealed class OwnerBench : IActivation, IAsyncDisposable
         var grains = Fake.Of<IGrainFactory>(_ => Fake.Of<IRuleGrain>(AnswerAsRuleGrain));
         _rules = new(grains, new(), Time, NullLogger<ClusterRules>.Instance);
         var members = new ClusterMembershipSnapshot(ImmutableDictionary<SiloAddress, ClusterMember>.Empty, default);
-        _services = new ServiceCollection().AddLogging()
+        _services = new ServiceCollection().AddLogging().AddSerializer()
             .AddKeyedSingleton<TimeProvider>(TimeProviderNames.Grains, Time).AddKeyedSingleton<TimeProvider>(TimeProviderNames.Messaging, RealTime)
             .AddKeyedSingleton<IGrainStorage>(ThrottleProviders.Storage, Storage)
             .AddSingleton(grains).AddSingleton(_rules).AddSingleton(new MonotonicClock(Time))

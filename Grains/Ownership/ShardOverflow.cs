@@ -1,0 +1,134 @@
+using Throttle.Core.Time;
+
+namespace Throttle.Grains.Ownership;
+
+/// <summary>
+/// Places the rows that come to a shard: in their tables, or packed if their rule has no room. Use it under the shard's lock for adding.
+/// </summary>
+/// <remarks>
+/// A key is packed or in its table, never both. Packed rows take about a twentieth of the memory, so one silo can hold the rows of many.
+/// </remarks>
+internal sealed class ShardOverflow(int number, OwnedBuckets owned)
+{
+    private const int MostCompared = 8;
+
+    private readonly List<PackedRows> _packs = [];
+    private volatile int _count;
+
+    /// <summary>The number of packed rows. It can be read without the lock.</summary>
+    public int Count => _count;
+
+    public PackedRows[] Packs => [.. _packs];
+
+    public void Add(IEnumerable<PackedRows> packs)
+    {
+        foreach (var pack in packs)
+        {
+            _packs.Add(pack);
+            _count += pack.Count;
+            owned.Room.Memory.Add(pack.Bytes);
+        }
+    }
+
+    /// <summary>Removes the packs that pass a test, and returns their rows.</summary>
+    public List<ShardItem> Take(Predicate<PackedRows> isMeant)
+    {
+        var items = new List<ShardItem>();
+        foreach (var pack in _packs.FindAll(isMeant))
+        {
+            items.AddRange(pack.Unpack(owned.Serializer));
+            _packs.Remove(pack);
+            _count -= pack.Count;
+            owned.Room.Memory.Add(-pack.Bytes);
+        }
+
+        return items;
+    }
+
+    /// <summary>Places rows. A key that has an entry keeps it.</summary>
+    /// <param name="items">The rows.</param>
+    /// <param name="isAnyUnreadable">Whether this version could not read one, so that it is lost.</param>
+    /// <returns>The rows that are not packed.</returns>
+    public List<ShardItem> Place(IEnumerable<ShardItem> items, out bool isAnyUnreadable)
+    {
+        var (placed, left, now) = (new List<ShardItem>(), new List<ShardItem>(), owned.Clock.Now);
+        isAnyUnreadable = false;
+        foreach (var item in items)
+        {
+            var row = owned.Reader.TryReadRow(item);
+            isAnyUnreadable |= row is null;
+            if (row is null || row.TryEnd(item.Owner, item.Key, now, isUrgent: false) || TryAddRow(item, row))
+            {
+                placed.Add(item);
+            }
+            else if (!row.TryEnd(item.Owner, item.Key, now, isUrgent: true) && row.ToItem(item.Owner, item.Key, now) is { } needed)
+            {
+                left.Add(needed);
+            }
+        }
+
+        Add(PackedRows.Pack(left, owned.Serializer));
+        return placed;
+    }
+
+    /// <summary>Gives a packed key its row. If its rule has no room, another row of the shard is packed in its place.</summary>
+    /// <returns>Whether the key was packed.</returns>
+    public bool TryUnpack(BucketTable table, string key)
+    {
+        var others = Take(pack => pack.MayHave(table.Owner, key));
+        var item = others.Find(other => other.Key == key);
+        if (item is not null)
+        {
+            others.Remove(item);
+            if (!table.HasRoomForRow && TryTakeQuietRow(table) is { } quiet)
+            {
+                others.Add(quiet);
+            }
+
+            if (owned.Reader.TryReadRow(item) is { } row)
+            {
+                table.AddRow(key, row);
+            }
+        }
+
+        Add(PackedRows.Pack(others, owned.Serializer));
+        return item is not null;
+    }
+
+    /// <summary>A row that a timer must wake gets its place in any case.</summary>
+    private bool TryAddRow(ShardItem item, OwnedBucket row)
+    {
+        var table = owned.TableOf(item.Owner);
+        if (!item.NeedsGrain && !table.HasRoomForRow && table.Entries.Find(item.Key) is null)
+        {
+            return false;
+        }
+
+        table.AddRow(item.Key, row);
+        return true;
+    }
+
+    private ShardItem? TryTakeQuietRow(BucketTable table)
+    {
+        var sleeping = from key in table.Entries.KeysIn(number)
+                       let row = table.Entries.Find(key) as BucketRow
+                       where row is { WakeAt: Ticks.Never } && !Monitor.IsEntered(row)
+                       select (Key: key, Row: row);
+        var (quietKey, quiet) = sleeping.Take(MostCompared).OrderBy(entry => entry.Row.RepeatedAt).FirstOrDefault();
+
+        // The lock of a bucket comes before that for adding, so this must not wait for it.
+        if (quiet is null || !Monitor.TryEnter(quiet))
+        {
+            return null;
+        }
+
+        try
+        {
+            return table.TryReplace(quietKey, quiet, null) ? quiet.ToItem(table.Owner, quietKey, owned.Clock.Now) : null;
+        }
+        finally
+        {
+            Monitor.Exit(quiet);
+        }
+    }
+}
