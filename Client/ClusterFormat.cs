@@ -22,7 +22,9 @@ internal sealed partial class ClusterFormat(
     /// <summary>The format of the last release, which every silo of the cluster reads. docs/upgrading.md lists the formats.</summary>
     public const int Oldest = 4;
 
-    /// <summary>The format from which the key of a rule can have <c>|hash</c>, a condition over 1,000 networks, and on-error <c>local</c>.</summary>
+    /// <summary>
+    /// The format from which the key of a rule can have <c>|hash</c>, a condition over 1,000 networks, and on-error <c>local</c>.
+    /// </summary>
     public const int HashesAndLongLists = 5;
 
     /// <summary>The format from which all spellings of a request share a key.</summary>

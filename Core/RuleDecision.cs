@@ -55,7 +55,9 @@ public readonly record struct RuleDecision
         internal init => _errorOrPayer = value ?? _errorOrPayer;
     }
 
-    /// <summary>Whether the bucket could not be asked, and the calling process has counted in its place; see <see cref="OnError.Local"/>.</summary>
+    /// <summary>
+    /// Whether the bucket could not be asked, and the calling process has counted in its place; see <see cref="OnError.Local"/>.
+    /// </summary>
     public bool IsLocal => Limiter.IsLocal;
 
     /// <summary>The current factor of an adaptive bucket, from <see cref="IThrottle.InspectAsync"/>; otherwise null.</summary>

@@ -53,7 +53,8 @@ internal sealed class FailClosedRules
         foreach (var answer in decision.Rules)
         {
             var isNamed = Array.Exists(request.Others, part => part.Rule == answer.Rule.Id);
-            if (!isNamed && (Denies(answer.Rule) || Counts(answer.Rule)) && _rules.TryGetValue(answer.Rule.Id, out var known) && known.Outline.Conditional)
+            var appliesInOutage = Denies(answer.Rule) || Counts(answer.Rule);
+            if (!isNamed && appliesInOutage && _rules.TryGetValue(answer.Rule.Id, out var known) && known.Outline.Conditional)
             {
                 var name = (answer.Rule.Id, ShapeOf(request.Attributes, known.Outline));
                 _ = _matches.Find(name) ?? _matches.Add(name, answer.Rule);

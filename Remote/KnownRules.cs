@@ -80,8 +80,9 @@ internal sealed class KnownRules(Rule unknown, TimeProvider time) : IDisposable
     {
         // The server's list is newer than a rule's last answer.
         var failClosed = _failClosed;
-        var rule = failClosed?.Find(request)
-            ?? (request.Rule is { } named && _known.TryGetValue(named, out var known) && (failClosed is null || known.OnError != OnError.Deny) ? known : unknown);
+        var named = request.Rule is { } id ? _known.GetValueOrDefault(id) : null;
+        var isOutdated = failClosed is not null && named?.OnError == OnError.Deny;
+        var rule = failClosed?.Find(request) ?? (isOutdated ? null : named) ?? unknown;
         return Decision.Now(new(rule, KeyOf(rule, request), failure));
     }
 }

@@ -9,7 +9,9 @@ using Throttle.Core.Rules;
 
 namespace Throttle.Remote;
 
-/// <summary>Counts the rules with <c>on-error: local</c> in this process while the server does not answer. Safe for concurrent use.</summary>
+/// <summary>
+/// Counts the rules with <c>on-error: local</c> in this process while the server does not answer. Safe for concurrent use.
+/// </summary>
 internal sealed class OutageLimits : IDisposable
 {
     private const int MostInstants = 50_000;
@@ -34,7 +36,8 @@ internal sealed class OutageLimits : IDisposable
     public IThrottle Throttle => _engine;
 
     /// <summary>Decides a request that names its rules.</summary>
-    public async ValueTask<Decision> AskAsync(FailClosedRules known, ThrottleRequest request, Asked asked, CancellationToken cancellationToken)
+    public async ValueTask<Decision> AskAsync(
+        FailClosedRules known, ThrottleRequest request, Asked asked, CancellationToken cancellationToken)
     {
         Follow(known);
         var asking = asked == Asked.Peek

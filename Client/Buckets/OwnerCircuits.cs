@@ -13,7 +13,8 @@ namespace Throttle.Client.Buckets;
 /// </summary>
 /// <remarks>A bucket that fails alone, for example because storage does not answer, opens no circuit.</remarks>
 internal sealed partial class OwnerCircuits(
-    IGrainFactory grains, ShardOwners owners, [FromKeyedServices(TimeProviderNames.Messaging)] TimeProvider time, ILogger<OwnerCircuits> log,
+    IGrainFactory grains, ShardOwners owners, [FromKeyedServices(TimeProviderNames.Messaging)] TimeProvider time,
+    ILogger<OwnerCircuits> log,
     IClusterManifestProvider? manifests = null) : IDisposable
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);

@@ -4,11 +4,12 @@ using Throttle.Core.Budgets;
 using Throttle.Core.Engine;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
-using Throttle.Core.Time;
 
 namespace Throttle.Core.Local;
 
-/// <summary>Lets a bucket in this process answer for one that fails, if its rule says <see cref="OnError.Local"/>. Safe for concurrent use.</summary>
+/// <summary>
+/// Lets a bucket in this process answer for one that fails, if its rule says <see cref="OnError.Local"/>. Safe for concurrent use.
+/// </summary>
 /// <remarks>Such a bucket stays until it has refilled, so a second outage does not begin with a second limit.</remarks>
 /// <param name="real">The buckets that may fail.</param>
 /// <param name="rules">Their rules.</param>

@@ -4,7 +4,9 @@ using Throttle.Core.Time;
 
 namespace Throttle.Core.Local;
 
-/// <summary>The seconds of the latest grants by <see cref="FallbackBuckets"/>, for refunds that name only an instant. Safe for concurrent use.</summary>
+/// <summary>
+/// The seconds of the latest grants by <see cref="FallbackBuckets"/>, for refunds that name only an instant. Safe for concurrent use.
+/// </summary>
 internal sealed class LocalGrants
 {
     private const int MostKept = 50_000;

@@ -62,7 +62,8 @@ public sealed class MonotonicClock
                 return null;
             }
 
-            return $"Throttle's time is {Math.Abs(behindTicks) / Ticks.PerSecond} s {(behindTicks > 0 ? "behind" : "ahead of")} the clock of "
+            var direction = behindTicks > 0 ? "behind" : "ahead of";
+            return $"Throttle's time is {Math.Abs(behindTicks) / Ticks.PerSecond} s {direction} the clock of "
                 + "this machine, so windows end at another time. Correct the clock; if it is right, stop all servers and start them again.";
         }
     }

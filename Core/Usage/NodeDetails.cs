@@ -10,7 +10,8 @@ namespace Throttle.Core.Usage;
 /// <param name="Storage">How the node's storage works; null for a node without storage.</param>
 /// <param name="Peers">The other regions to which this node reports what the region has granted. In a cluster, one node does this for all.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record NodeDetails(string Version, DateTimeOffset StartedAt, long RulesVersion, long Buckets, StorageDetails? Storage, IReadOnlyList<PeerStatus> Peers)
+public sealed record NodeDetails(
+    string Version, DateTimeOffset StartedAt, long RulesVersion, long Buckets, StorageDetails? Storage, IReadOnlyList<PeerStatus> Peers)
 {
     /// <summary>The names of the active nodes that do not answer this one.</summary>
     internal IReadOnlyList<string> Unreachable { get; init; } = [];

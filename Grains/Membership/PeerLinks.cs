@@ -37,7 +37,8 @@ internal sealed class PeerLinks(SiloAgents agents, ILocalSiloDetails self)
 
     private async Task AskAsync(SiloAddress host)
     {
-        if (await agents.AskAsync(host, AskTwiceAsync, Timeout.InfiniteTimeSpan, CancellationToken.None).ConfigureAwait(false) is { } details)
+        var details = await agents.AskAsync(host, AskTwiceAsync, Timeout.InfiniteTimeSpan, CancellationToken.None).ConfigureAwait(false);
+        if (details is not null)
         {
             _arriving[host] = details;
         }

@@ -167,7 +167,9 @@ internal sealed partial class FaultWatch(
             return;
         }
 
-        var outcome = server is null ? "Its health check fails. Stop it, so that the others take over" : "It hands its buckets over and stops";
+        var outcome = server is null
+            ? "Its health check fails. Stop it, so that the others take over"
+            : "It hands its buckets over and stops";
         var cause = fault.Reason == FailureReason.Storage ? store?.Problem : $"It cannot reach {string.Join(", ", links.Unreachable)}.";
         LogFault(log, $"{fault.Sentence} {cause}".TrimEnd(), outcome);
         if (server is not null)

@@ -35,7 +35,8 @@ internal sealed class SiloHealth(
         _ => null,
     };
 
-    private string? BrokenLinks => links.Unreachable.Length is > 0 and var count ? $"This silo gets no answer from {count} of the others." : null;
+    private string? BrokenLinks =>
+        links.Unreachable.Length is > 0 and var count ? $"This silo gets no answer from {count} of the others." : null;
 
     private string? PackedRows => owned.PackedCount is > 0 and var count
         ? $"This silo has {count} buckets more than fit, so their rules have no room for new keys; add a silo, or memory."
@@ -45,5 +46,7 @@ internal sealed class SiloHealth(
     private string? FailingWrites => store is null && silo.Storage.AreWritesFailing ? "Writes to the storage fail; see the log." : null;
 
     public void CreateGauge() => instruments.Meter.CreateObservableGauge(
-        "throttle.store.failing", () => (store?.Problem ?? FailingWrites) is null ? 0 : 1, description: "1 while the store fails, otherwise 0.");
+        "throttle.store.failing",
+        () => (store?.Problem ?? FailingWrites) is null ? 0 : 1,
+        description: "1 while the store fails, otherwise 0.");
 }

@@ -44,7 +44,8 @@ internal sealed class MeasuredStorage(IGrainStorage inner, LatencyLog writes, Ti
         : inner.ReadStateAsync(stateName, grainId, grainState);
 
     public Task WriteStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
-        TraceAsync(Write, stateName, grainId, grainState, static (storage, record, id, state) => storage.WriteStateAsync(record, id, state), writes);
+        TraceAsync(
+            Write, stateName, grainId, grainState, static (storage, name, id, state) => storage.WriteStateAsync(name, id, state), writes);
 
     public Task ClearStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
         TraceAsync("clear", stateName, grainId, grainState, static (storage, record, id, state) => storage.ClearStateAsync(record, id, state), writes);

@@ -11,8 +11,8 @@ using Throttle.Grains.Storage;
 namespace Throttle.Grains.Upkeep;
 
 /// <summary>
-/// Reads the whole store by a <see cref="SweepSchedule"/>, to delete expired records and to find unreadable ones. Of the hosts that can, the first in
-/// the order of addresses does this. Two sweeps at once do no harm.
+/// Reads the whole store by a <see cref="SweepSchedule"/>, to delete expired records and to find unreadable ones. Of the hosts that
+/// can, the first in the order of addresses does this. Two sweeps at once do no harm.
 /// </summary>
 internal sealed partial class RecordSweep(
     IRecords records, RecordCodec codec, UnreadableRecords unreadable, SiloContext context, SiloAgents agents, HostMembership hosts, ILocalSiloDetails self,

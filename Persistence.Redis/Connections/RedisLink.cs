@@ -62,6 +62,10 @@ internal sealed class RedisLink(RedisAddress address, IRedisConnection primary, 
     public Task<RedisResult> EvaluateAsync(string script, string key, params RedisValue[] values) =>
         RunAsync(database => database.ScriptEvaluateAsync(script, new RedisKey[] { key }, values, CommandFlags.DemandMaster));
 
+    /// <summary>Returns those of the commands that the user may not run.</summary>
+    public Task<string[]> FindMissingAsync(params string[] commands) =>
+        RunAsync(database => RedisRights.FindMissingAsync(database, unusedKey, commands));
+
     /// <summary>Returns the failure that names commands which the user may not run.</summary>
     public IOException Refuse(string[] commands) =>
         address.Failure($"its user lacks a right that Throttle needs; grant {string.Join(" and ", commands)}", isRefusal: true);
@@ -72,9 +76,13 @@ internal sealed class RedisLink(RedisAddress address, IRedisConnection primary, 
     {
         var opening = primary.Database;
         await ((Task)opening).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return opening.IsCompletedSuccessfully
-            ? await RedisRights.FindMissingAsync(await opening.ConfigureAwait(false), unusedKey, RedisRights.OfScripts).ConfigureAwait(false)
-            : [];
+        if (!opening.IsCompletedSuccessfully)
+        {
+            return [];
+        }
+
+        var database = await opening.ConfigureAwait(false);
+        return await RedisRights.FindMissingAsync(database, unusedKey, RedisRights.OfScripts).ConfigureAwait(false);
     }
 
     private static IOException Explain(RedisAddress address, Exception e) => e switch

@@ -34,7 +34,8 @@ internal sealed class RedisPrimary : IRedisConnection
     private EndPoint? _server;
 
     private RedisPrimary(
-        RedisAddress address, string unusedKey, BackgroundLoops loops, SentinelWatch? sentinels, EndPoint? server, ConnectionMultiplexer redis)
+        RedisAddress address, string unusedKey, BackgroundLoops loops, SentinelWatch? sentinels, EndPoint? server,
+        ConnectionMultiplexer redis)
     {
         _address = address;
         (_options, _unusedKey, _sentinels, _server, _redis) = (address.Options, unusedKey, sentinels, server, redis);

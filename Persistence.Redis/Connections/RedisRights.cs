@@ -2,7 +2,9 @@ using StackExchange.Redis;
 
 namespace Throttle.Persistence.Redis;
 
-/// <summary>Finds the commands that the user of Redis may not run. Before version 7.2, an error within a script does not name them.</summary>
+/// <summary>
+/// Finds the commands that the user of Redis may not run. Before version 7.2, an error within a script does not name them.
+/// </summary>
 internal static class RedisRights
 {
     // Redis checks the right before it counts the fields, so a field without a value writes nothing.

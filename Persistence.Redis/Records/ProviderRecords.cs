@@ -74,7 +74,7 @@ internal sealed class ProviderRecords(IServiceProvider services, string serviceI
     public async Task<string?> CheckRightsAsync()
     {
         var link = (await ConnectOnceAsync().ConfigureAwait(false)).Link;
-        var missing = await link.RunAsync(database => RedisRights.FindMissingAsync(database, link.UnusedKey, Writing)).ConfigureAwait(false);
+        var missing = await link.FindMissingAsync(Writing).ConfigureAwait(false);
         _lacksHmset = missing.Contains("HMSET");
         string[] needed = [.. missing.Except(_lacksHmset ? ["HMSET"] : ["HSET"])];
         return needed.Length == 0 ? null : link.Refuse(needed).Message;

@@ -59,7 +59,8 @@ internal sealed class RedisRecords(RedisLink link, string serviceId, TimeProvide
     {
         try
         {
-            await link.RunAsync(database => Task.WhenAll(records.Select(raw => database.KeyPersistAsync(KeyOf(raw.Name))))).ConfigureAwait(false);
+            var keys = records.Select(raw => KeyOf(raw.Name));
+            await link.RunAsync(database => Task.WhenAll(keys.Select(key => database.KeyPersistAsync(key)))).ConfigureAwait(false);
         }
         catch (StoreRefusedException)
         {

@@ -53,7 +53,9 @@ internal static class RedisRisks
     // The other policies evict only keys with a time to live, which Throttle never sets.
     private static bool Evicts(string? policy) => policy?.StartsWith("allkeys-", StringComparison.Ordinal) == true;
 
-    /// <summary>Returns one value of each server's INFO, or null if the user may not ask. Providers often remove CONFIG, but seldom INFO.</summary>
+    /// <summary>
+    /// Returns one value of each server's INFO, or null if the user may not ask. Providers often remove CONFIG, but seldom INFO.
+    /// </summary>
     private static Task<string?[]> AskAsync(IServer[] servers, string section, string name) => Task.WhenAll(servers.Select(async server =>
     {
         try

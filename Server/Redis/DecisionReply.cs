@@ -43,7 +43,8 @@ internal static class DecisionReply
         var isAllowed = said.IsAllowed || said.Rule.Mode != RuleMode.Enforce;
         var at = said.IsAllowed && said.Limiter.Grant.Permits > 0 ? Core.Time.Ticks.ToInstant(said.Limiter.Grant.ValidAt) : (DateTimeOffset?)null;
         var mode = said.Rule.Mode switch { RuleMode.Enforce => null, RuleMode.Shadow => "shadow", _ => "off" };
-        var rest = new Rest(at, said.Lease, Hold: null, said.Error, mode, (said.Rule.Limit as BlockSpec)?.Reason) { IsLocal = said.IsLocal };
+        var rest = new Rest(at, said.Lease, Hold: null, said.Error, mode, (said.Rule.Limit as BlockSpec)?.Reason);
+        rest = rest with { IsLocal = said.IsLocal };
         WriteHead(writer, isAllowed, rest);
         WriteLevel(writer, said.Rule, said.Key, said.Error is null ? (said.Limiter.Limit, said.Limiter.Remaining) : null);
         WriteTimes(writer, Retry(isAllowed, said.Limiter.NeverFits, said.RetryHint), said.ResetAfter, said.Delay);

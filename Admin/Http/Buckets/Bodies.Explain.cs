@@ -132,7 +132,8 @@ internal static partial class Bodies
     /// <param name="Storage">Its writes to storage in the last 10 minutes; null for a node without storage.</param>
     /// <param name="Unreachable">The names of the active nodes that do not answer this one.</param>
     public sealed record Node(
-        string Name, string Address, string Status, string? Version, decimal? StartedAt, long? RulesVersion, long? Buckets, NodeStorage? Storage,
+        string Name, string Address, string Status, string? Version, decimal? StartedAt, long? RulesVersion, long? Buckets,
+        NodeStorage? Storage,
         IEnumerable<string>? Unreachable)
     {
         /// <summary>Creates the body of a node.</summary>
@@ -144,7 +145,9 @@ internal static partial class Bodies
             node.Details is { } details ? Seconds.Of(details.StartedAt) : null,
             node.Details?.RulesVersion,
             node.Details?.Buckets,
-            node.Details?.Storage is { } storage ? new(storage.Writes, storage.Errors, Percentiles.Of(storage.Latencies).P99, storage.Problem) : null,
+            node.Details?.Storage is { } storage
+                ? new(storage.Writes, storage.Errors, Percentiles.Of(storage.Latencies).P99, storage.Problem)
+                : null,
             node.Details?.Unreachable);
     }
 

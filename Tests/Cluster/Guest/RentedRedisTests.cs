@@ -88,7 +88,8 @@ public sealed class RentedRedisTests : RedisApplication
         await StartAsync(OneCall);
         await Grains.GetTokenBucket("paid", "acme").AcquireAsync(40);
         await Redis.StopAsync();
-        await Eventually.IsTrueAsync(() => App.Warnings.Any(line => line.Contains("cannot be used", StringComparison.Ordinal)), "the outage is noticed");
+        await Eventually.IsTrueAsync(
+            () => App.Warnings.Any(line => line.Contains("cannot be used", StringComparison.Ordinal)), "the outage is noticed");
 
         await Redis.StartAgainAsync();
 

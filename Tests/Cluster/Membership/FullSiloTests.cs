@@ -36,7 +36,8 @@ public sealed class FullSiloTests
     {
         await FillAndStopAsync();
 
-        await using var cluster = await ThrottleCluster.StartAsync(_setup with { Silos = 1, Buckets = options => options.MaxBuckets = 100 });
+        var small = _setup with { Silos = 1, Buckets = options => options.MaxBuckets = 100 };
+        await using var cluster = await ThrottleCluster.StartAsync(small);
 
         await AssertOneLeftAsync(cluster);
     }
@@ -90,7 +91,8 @@ public sealed class FullSiloTests
         var decisions = new List<Decision>();
         foreach (var users in Enumerable.Range(0, Users).Chunk(100))
         {
-            decisions.AddRange(await cluster.Throttle.ReserveEachAsync([.. users.Select(user => new ThrottleRequest([("user", $"{user}")], cost))]));
+            var requests = Array.ConvertAll(users, user => new ThrottleRequest([("user", $"{user}")], cost));
+            decisions.AddRange(await cluster.Throttle.ReserveEachAsync(requests));
         }
 
         return decisions;

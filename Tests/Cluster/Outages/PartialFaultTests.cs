@@ -144,7 +144,8 @@ public sealed class PartialFaultTests : IAsyncLifetime
         Assert.NotNull((await throttle.AcquireAsync([("account", "acme")])).Error);
 
         var reports = await Task.WhenAll(_app.Silos.Select(CheckAsync));
-        Assert.Contains(reports, report => report is { Status: HealthStatus.Degraded, Description: "Writes to the storage fail; see the log." });
+        Assert.Contains(
+            reports, report => report is { Status: HealthStatus.Degraded, Description: "Writes to the storage fail; see the log." });
 
         _app.Storage.Break(null);
         Assert.Null((await throttle.AcquireAsync([("account", "acme")])).Error);

@@ -38,7 +38,8 @@ public sealed class LoginTests : IDisposable
             "Cluster:PostgresFile",
             $"{postgres.ConnectionString};Username=one",
             $"{postgres.ConnectionString};Username=two",
-            () => RunAsync(postgres, "ALTER ROLE one NOLOGIN", "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'one'"));
+            () => RunAsync(
+                postgres, "ALTER ROLE one NOLOGIN", "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'one'"));
     }
 
     [PostgresFact]
@@ -59,7 +60,8 @@ public sealed class LoginTests : IDisposable
     [InlineData("pgbouncer=true&connection_limit=1")]
     [InlineData("sslmode=disable&supa=base-pooler.x")]
     public void Url_OfAHostedPooler_IsAccepted(string query) =>
-        Assert.Equal("db.example.com", PostgresAddress.Parse($"postgres://app:secret@db.example.com:6543/app?{query}", _ => null).Settings.Host);
+        Assert.Equal(
+            "db.example.com", PostgresAddress.Parse($"postgres://app:secret@db.example.com:6543/app?{query}", _ => null).Settings.Host);
 
     private static async Task RunAsync(PostgresServer postgres, params string[] statements)
     {

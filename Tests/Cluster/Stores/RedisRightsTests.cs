@@ -30,7 +30,8 @@ public sealed class RedisRightsTests
 
         await server.StopAsync();
         await redis.TellAsync("ACL SETUSER throttle -hset");
-        Assert.Contains("HSET", (await Assert.ThrowsAsync<ServerStartException>(() => server.StartAsync())).Message, StringComparison.OrdinalIgnoreCase);
+        var failure = await Assert.ThrowsAsync<ServerStartException>(() => server.StartAsync());
+        Assert.Contains("grant HSET", failure.Message, StringComparison.Ordinal);
 
         await redis.TellAsync("ACL SETUSER throttle +hset -eval -evalsha");
         Assert.Contains("lacks a right", (await Assert.ThrowsAsync<ServerStartException>(() => server.StartAsync())).Message, StringComparison.Ordinal);

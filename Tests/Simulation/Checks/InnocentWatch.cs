@@ -6,7 +6,9 @@ using Throttle.Tests.Simulation.Stories;
 
 namespace Throttle.Tests.Simulation.Checks;
 
-/// <summary>Checks the lower bound: a bucket refuses a client below its limit only if it fails closed, and its shard was just lost.</summary>
+/// <summary>
+/// Checks the lower bound: a bucket refuses a client below its limit only if it fails closed, and its shard was just lost.
+/// </summary>
 /// <param name="cluster">The cluster.</param>
 /// <param name="firstFault">The instant of the first fault other than a stop.</param>
 internal sealed class InnocentWatch(Cluster cluster, long firstFault)

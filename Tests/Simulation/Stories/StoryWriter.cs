@@ -106,7 +106,8 @@ internal sealed class StoryWriter
     }
 
     /// <summary>
-    /// Some stories have a second owner, a broken handover, several stops or a partial fault. By the number of the seed, any range has all scenes.
+    /// Some stories have a second owner, a broken handover, several stops or a partial fault. By the number of the seed, any range has
+    /// all scenes.
     /// </summary>
     private void AddScene(ulong seed) => _steps.AddRange((seed % 10) switch
     {
