@@ -148,7 +148,7 @@ public sealed class ThrottleInstruments : IDisposable
         {
             try
             {
-                StartWorkSeries(rules.Current);
+                StartSeries(rules.Current);
                 return [new(rules.Current.Version)];
             }
             catch (InvalidOperationException)
@@ -213,9 +213,15 @@ public sealed class ThrottleInstruments : IDisposable
         }
     }
 
-    /// <summary>Publishes zeros for each queue. A rate misses the first event of a series that begins with it.</summary>
-    private void StartWorkSeries(RuleSet set)
+    /// <summary>Publishes zeros for rare events. A rate misses the first event of a series that begins with it.</summary>
+    private void StartSeries(RuleSet set)
     {
+        foreach (var rule in set.Rules.Where(rule => rule.OnError == OnError.Local))
+        {
+            _local.Add(0, new("rule", rule.Id), new("outcome", "allowed"));
+            _local.Add(0, new("rule", rule.Id), new("outcome", "refused"));
+        }
+
         foreach (var rule in set.Rules.Where(rule => rule.Limit is QueueSpec))
         {
             Array.ForEach(WorkOutcomes, outcome => _work.Add(0, new("rule", rule.Id), new("outcome", outcome)));

@@ -82,8 +82,16 @@ internal sealed class Presumptions : IHealthWarning
 
     private static string TextOf(long ticks) => Ticks.ToInstant(ticks).ToString("yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture);
 
-    private IEnumerable<Measurement<long>> MeasureEnds() =>
-        ListEnds().Select(each => new Measurement<long>(UnixSecondsOf(each.End), TagOf(each.Rule)));
+    private IEnumerable<Measurement<long>> MeasureEnds()
+    {
+        // A rate misses the first events of a series that begins with them.
+        foreach (var rule in _silo.Rules.Current.Rules.Where(rule => rule.PresumesUse()))
+        {
+            _refusals.Add(0, TagOf(rule));
+        }
+
+        return ListEnds().Select(each => new Measurement<long>(UnixSecondsOf(each.End), TagOf(each.Rule)));
+    }
 
     private IEnumerable<(Rule Rule, long End)> ListEnds()
     {

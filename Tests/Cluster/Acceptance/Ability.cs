@@ -23,4 +23,7 @@ internal enum Ability
 
     /// <summary>The buckets can be in a store.</summary>
     Store,
+
+    /// <summary>All calls ask the throttle of the same process.</summary>
+    OneProcess,
 }

@@ -12,6 +12,8 @@ public sealed partial class MonitoringTests
         rules:
           - { id: places, match: { path: /x }, key: [user], across-regions: true, limit: { algorithm: token-bucket, capacity: 2, refill: 1/h } }
           - { id: shadow, match: { path: /x }, key: [user], mode: shadow, limit: { algorithm: token-bucket, capacity: 1, refill: 1/h } }
+          - { id: login, key: [ip], on-error: local, limit: { algorithm: sliding-log, limit: 5, window: 1m } }
+          - { id: cards, key: [card], on-error: deny, limit: { algorithm: token-bucket, capacity: 2, refill: 1/s } }
           - { id: mail, key: [box], limit: { algorithm: queue, capacity: 100, drain: 1/h }, deliver: { url: "http://127.0.0.1:9/" } }
         """;
 

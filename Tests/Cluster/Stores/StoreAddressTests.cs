@@ -67,7 +67,7 @@ public sealed class StoreAddressTests
     }
 
     [Theory]
-    [InlineData("postgres://ann:x@db/app?pgbouncer=true", "unknown parameter 'pgbouncer'")]
+    [InlineData("postgres://ann:x@db/app?bouncer=true", "unknown parameter 'bouncer'")]
     [InlineData("postgres://db?sslmode=always", "faulty value for 'sslmode'")]
     [InlineData("postgres://db?ssl_min_protocol_version=2", "faulty value for 'ssl_min_protocol_version'")]
     [InlineData("postgres://db?sslcrl=revoked.pem", "'sslcrl'")]

@@ -11,7 +11,11 @@ internal static class OutageRows
         new("outage: fail closed", [$"{TwoEach}, on-error: deny"], scene => PlayAsync(scene, throughInOutage: 0)),
 
         // A single process whose memory is full has no other place to count.
-        new("outage: count locally", [$"{TwoEach}, on-error: local"], scene => PlayAsync(scene, throughInOutage: scene.HasCluster ? 2 : 3)),
+        new(
+            "outage: count locally",
+            [$"{TwoEach}, on-error: local"],
+            scene => PlayAsync(scene, throughInOutage: scene.HasCluster ? 2 : 3),
+            Ability.OneProcess),
     ];
 
     private static async Task PlayAsync(Scene scene, int throughInOutage)
