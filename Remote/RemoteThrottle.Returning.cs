@@ -37,28 +37,9 @@ public sealed partial class RemoteThrottle
             return await ReturnUnusedAsync(decision, cancellationToken).ConfigureAwait(false);
         }
 
-        if (decision.Hold is { } hold)
-        {
-            // A hold proves that the caller took the permits.
-            return await CancelAsync(hold, cancellationToken).ConfigureAwait(false);
-        }
-
-        var granted = RequestMessages.Write(decision);
-        if (granted.Rules.Count == 0)
-        {
-            return true;
-        }
-
-        // Ending a lease twice does no harm. Other permits could be returned twice.
-        var isRepeatable = granted.Rules.All(rule => !rule.Grant.Lease.IsEmpty);
-        var (answer, _) = await TryCallAsync((server, call) => server.ReturnAsync(new() { Granted = granted }, call), isRepeatable, cancellationToken).ConfigureAwait(false);
-        if (answer is null && decision.Lease is { } lease)
-        {
-            _ = EndLeaseLaterAsync(lease);
-        }
-
-        ForgetRefusals(granted.Rules.Select(rule => (rule.Rule, rule.Key)));
-        return answer is { Returned: true };
+        // A hold proves that the caller took the permits.
+        var returning = decision.Hold is { } hold ? CancelAsync(hold, cancellationToken) : ReturnGrantsAsync(decision, cancellationToken);
+        return await returning.ConfigureAwait(false);
     }
 
     /// <inheritdoc/>
@@ -166,6 +147,26 @@ public sealed partial class RemoteThrottle
 
         var (answer, _) = await TryCallAsync((server, call) => server.RenewAsync(new() { Lease = lease }, call), isRepeatable: true, cancellationToken).ConfigureAwait(false);
         return answer?.ExpiresAt is { } expiresAt ? MessageTime.Read(expiresAt) : null;
+    }
+
+    private async ValueTask<bool> ReturnGrantsAsync(Decision decision, CancellationToken cancellationToken)
+    {
+        var granted = RequestMessages.Write(decision);
+        if (granted.Rules.Count == 0)
+        {
+            return true;
+        }
+
+        // Ending a lease twice does no harm. Other permits could be returned twice.
+        var isRepeatable = granted.Rules.All(rule => !rule.Grant.Lease.IsEmpty);
+        var (answer, _) = await TryCallAsync((server, call) => server.ReturnAsync(new() { Granted = granted }, call), isRepeatable, cancellationToken).ConfigureAwait(false);
+        if (answer is null && decision.Lease is { } lease)
+        {
+            _ = EndLeaseLaterAsync(lease);
+        }
+
+        ForgetRefusals(granted.Rules.Select(rule => (rule.Rule, rule.Key)));
+        return answer is { Returned: true };
     }
 
     private async ValueTask<bool> ReturnOverdueAsync(Decision decision, CancellationToken cancellationToken)

@@ -1,6 +1,5 @@
 using Throttle.Core;
 using Throttle.Core.Engine;
-using Throttle.Grains;
 using Throttle.Grains.Upkeep;
 using Throttle.Server.Hosting;
 

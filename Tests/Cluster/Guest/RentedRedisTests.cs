@@ -1,9 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
-using Orleans.Configuration;
 using StackExchange.Redis;
 using Throttle.Client;
 using Throttle.Core.Engine;
-using Throttle.Grains.Interfaces;
 using Throttle.Tests.Cluster.Stores;
 
 namespace Throttle.Tests.Cluster.Guest;

@@ -4,7 +4,6 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Orleans.Configuration;
 using Orleans.Storage;
 using Orleans.TestingHost;
-using Throttle.AspNetCore;
 using Throttle.Core;
 using Throttle.Core.Queues;
 using Throttle.Core.Rules;

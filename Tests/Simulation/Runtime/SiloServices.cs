@@ -21,16 +21,7 @@ internal static class SiloServices
     public static ServiceProvider Create(Silo silo)
     {
         var services = Common(silo);
-        var grains = new GrainRuntime(silo);
-        services.AddSingleton<IGrainRuntime>(grains).AddSingleton<ITimerRegistry>(grains);
-        services.AddSingleton<IGrainContextAccessor>(silo);
-        services.AddSingleton<ILocalSiloDetails>(new SiloDetails(silo));
-        services.AddSingleton<IClusterMembershipService>(_ => silo.Members);
-        services.AddSingleton<IMembershipTable>(new MembershipTable(silo));
-        services.AddSingleton(new ContactClock(silo.Clock));
-        services.AddKeyedSingleton<IGrainStorage>("throttle", new NodeStorage(silo));
-        services.AddSingleton<Func<SiloAddress, ISiloAgent>>(address => silo.Grains.GetGrain<ISiloAgent>(AgentOf(address)));
-        services.AddSingleton<ISiloAgent, Agent>();
+        AddRuntime(services, silo);
         if (silo.Cluster.IsOfServers)
         {
             services.AddSingleton<IServerSteps>(new ServerSteps(silo));
@@ -69,6 +60,20 @@ internal static class SiloServices
     /// <summary>Creates the services of a program beside the cluster.</summary>
     public static ServiceProvider Create(ClientProgram program) =>
         Common(program).AddThrottleClient(options => Configure(options, program)).BuildServiceProvider();
+
+    private static void AddRuntime(IServiceCollection services, Silo silo)
+    {
+        var grains = new GrainRuntime(silo);
+        services.AddSingleton<IGrainRuntime>(grains).AddSingleton<ITimerRegistry>(grains);
+        services.AddSingleton<IGrainContextAccessor>(silo);
+        services.AddSingleton<ILocalSiloDetails>(new SiloDetails(silo));
+        services.AddSingleton<IClusterMembershipService>(_ => silo.Members);
+        services.AddSingleton<IMembershipTable>(new MembershipTable(silo));
+        services.AddSingleton(new ContactClock(silo.Clock));
+        services.AddKeyedSingleton<IGrainStorage>("throttle", new NodeStorage(silo));
+        services.AddSingleton<Func<SiloAddress, ISiloAgent>>(address => silo.Grains.GetGrain<ISiloAgent>(AgentOf(address)));
+        services.AddSingleton<ISiloAgent, Agent>();
+    }
 
     private static bool IsPartOfOrleans(ServiceDescriptor service) =>
         service.ServiceType == typeof(ILifecycleParticipant<ISiloLifecycle>)
