@@ -4,6 +4,7 @@ using Throttle.Benchmarks.Measuring;
 using Throttle.Testing;
 using Throttle.Tests.Harness;
 using Throttle.Tests.Harness.Faults;
+using Throttle.Tests.Harness.Outages;
 
 namespace Throttle.Benchmarks.Scenarios;
 
@@ -13,13 +14,13 @@ namespace Throttle.Benchmarks.Scenarios;
 /// </summary>
 internal static class Reliability
 {
+    private const string Persisted = "persisted-";
+
+    private static readonly TimeSpan LastingTime = TimeSpan.FromSeconds(40);
+
     public static async Task RunAsync(Session session)
     {
-        if ((await PrivateNetwork.FindObstacleAsync() ?? PostgresServer.Missing?.TrimEnd('.')) is { } obstacle)
-        {
-            throw new PlatformNotSupportedException($"Faults cannot be caused here: {obstacle}.");
-        }
-
+        await CheckMachineAsync();
         var table = session.AddTable(
             "Event", "Durability", "Asked", "Granted", "Allowed", "Stated beyond", "Beyond", "Refused wrongly", "`on-error`", "No answer", "Back after", "p99",
             "May lose", "Lost writes");
@@ -42,6 +43,41 @@ internal static class Reliability
         var busy = await MeasureAsync<FullLoadFigures>(HarnessCommand.FullLoadName, session.Effort.BusyTime);
         session.AddTable("All processors are busy for", "Requests/s", "Not answered by a bucket", "Silos declared dead").Rows.Add(
             [FormattableString.Invariant($"{busy.Seconds / 60:0.#} min"), Whole(busy.PerSecond), Whole(busy.Failed), Whole(busy.Lost)]);
+    }
+
+    /// <summary>Leaves partial faults in place.</summary>
+    public static async Task RunLastingAsync(Session session)
+    {
+        await CheckMachineAsync();
+        var recovery = session.AddTable("Event", "Store", "Recovered after", "Slowest answer afterwards", "Exit codes", "Lost items");
+        var clients = session.AddTable("Event", "Store", "`on-error`", "New clients refused", "Greedy client's limit", "It got");
+        foreach (var name in HarnessCommand.OutageNames)
+        {
+            session.Progress(name);
+            var figures = await MeasureAsync<OutageFigures>(name, LastingTime);
+            var store = name.EndsWith("postgres", StringComparison.Ordinal) ? "PostgreSQL" : "Redis";
+            recovery.Rows.Add(
+            [
+                figures.Event, store, $"{Short(figures.RecoveredSeconds)} s", $"{Whole(figures.SlowestAfterMilliseconds)} ms",
+                string.Join(", ", figures.Exits), Whole(figures.LostItems),
+            ]);
+            clients.Rows.AddRange(
+                from rule in figures.Rules
+                where rule.Rule.StartsWith(Persisted, StringComparison.Ordinal)
+                select (string[])
+                [
+                    figures.Event, store, $"`{rule.Rule[Persisted.Length..]}`", $"{Whole(rule.InnocentRefused)} of {Whole(rule.Innocent)}",
+                    Whole(rule.GreedyLimit), Whole(rule.GreedyPassed),
+                ]);
+        }
+    }
+
+    private static async Task CheckMachineAsync()
+    {
+        if ((await PrivateNetwork.FindObstacleAsync() ?? PostgresServer.Missing?.TrimEnd('.')) is { } obstacle)
+        {
+            throw new PlatformNotSupportedException($"Faults cannot be caused here: {obstacle}.");
+        }
     }
 
     private static async Task<T> MeasureAsync<T>(string name, TimeSpan time) => JsonSerializer.Deserialize<T>(await HarnessCommand.CauseFaultAsync(name, time))!;

@@ -59,6 +59,11 @@ internal sealed record Scenario(string Name, string Description, Func<Session, T
             MeasuresSpeed = false,
             RunsOnce = true,
         },
+        new("lasting-faults", "How a cluster recovers from a partial fault that stays in place", Reliability.RunLastingAsync)
+        {
+            MeasuresSpeed = false,
+            RunsOnce = true,
+        },
         new("kills", "What a server that keeps its data in a folder grants, loses and repeats when it is killed; --rounds is the number of kills", Kills.RunAsync) { MeasuresSpeed = false },
         new("deployments", "Innocent and greedy clients during restarts and kills, on each store", Deployments.RunAsync)
         {

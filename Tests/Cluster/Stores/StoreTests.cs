@@ -129,7 +129,7 @@ public sealed class StoreTests
         await using var postgres = await PostgresServer.StartAsync();
         await RunSqlAsync(postgres, "CREATE ROLE app LOGIN; CREATE TABLE public.orleansquery (other integer)");
         var address = PostgresAddress.Parse($"{postgres.ConnectionString};Username=app");
-        await RefusesAsync("permission denied", () => ConnectAsync(address));
+        await RefusesAsync("GRANT USAGE, CREATE ON SCHEMA throttle TO app", () => ConnectAsync(address));
         await RefusesAsync("does not exist", () => ConnectAsync(PostgresAddress.Parse($"{postgres.ConnectionString};Database=none")));
 
         await RunSqlAsync(postgres, "CREATE SCHEMA throttle AUTHORIZATION app");

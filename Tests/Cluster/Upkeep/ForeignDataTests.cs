@@ -27,7 +27,7 @@ public sealed class ForeignDataTests
     [RedisFact]
     public async Task Redis_SharedWithAnApplication_KeepsItsData()
     {
-        await using var redis = await RedisServer.StartAsync();
+        await using var redis = await RedisServer.StartAsync("--appendonly", "yes");
         await using var client = await ConnectionMultiplexer.ConnectAsync(redis.ConnectionString);
         var database = client.GetDatabase();
         string[] hashes = [.. Planted().Select(one => $"{one.Service}/state/{one.Name.Type}/{one.Name.Key}/{one.Name.State}"), "throttle/members/x/y", "throttle2/members/throttle"];
