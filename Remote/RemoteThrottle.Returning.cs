@@ -159,7 +159,9 @@ public sealed partial class RemoteThrottle
 
         // Ending a lease twice does no harm. Other permits could be returned twice.
         var isRepeatable = granted.Rules.All(rule => !rule.Grant.Lease.IsEmpty);
-        var (answer, _) = await TryCallAsync((server, call) => server.ReturnAsync(new() { Granted = granted }, call), isRepeatable, cancellationToken).ConfigureAwait(false);
+        var message = new Wire.ReturnRequest { Granted = granted };
+        var returning = TryCallAsync((server, call) => server.ReturnAsync(message, call), isRepeatable, cancellationToken);
+        var (answer, _) = await returning.ConfigureAwait(false);
         if (answer is null && decision.Lease is { } lease)
         {
             _ = EndLeaseLaterAsync(lease);

@@ -35,12 +35,25 @@ internal sealed class SiloHealth(
         _ => null,
     };
 
-    private string? BrokenLinks =>
-        links.Unreachable.Length is > 0 and var count ? $"This silo gets no answer from {count} of the others." : null;
+    private string? BrokenLinks
+    {
+        get
+        {
+            var count = links.Unreachable.Length;
+            return count > 0 ? $"This silo gets no answer from {count} of the others." : null;
+        }
+    }
 
-    private string? PackedRows => owned.PackedCount is > 0 and var count
-        ? $"This silo has {count} buckets more than fit, so their rules have no room for new keys; add a silo, or memory."
-        : null;
+    private string? PackedRows
+    {
+        get
+        {
+            var count = owned.PackedCount;
+            return count > 0
+                ? $"This silo has {count} buckets more than fit, so their rules have no room for new keys; add a silo, or memory."
+                : null;
+        }
+    }
 
     /// <summary>A store of Throttle's own gives the reason itself.</summary>
     private string? FailingWrites => store is null && silo.Storage.AreWritesFailing ? "Writes to the storage fail; see the log." : null;

@@ -23,7 +23,8 @@ internal sealed class PackedRows
 
         _bytes = packed.ToArray();
         _hashes = Array.ConvertAll(items, item => HashOf(item.Key));
-        (Owner, EndsAt) = (string.Intern(items[0].Owner), items.Max(item => item.EndsAt));
+        Owner = string.Intern(items[0].Owner);
+        EndsAt = items.Max(item => item.EndsAt);
     }
 
     public string Owner { get; }

@@ -28,7 +28,14 @@ internal sealed class MeasuredStorage(IGrainStorage inner, LatencyLog writes, Ti
     public LatencyLog Writes => writes;
 
     /// <summary>Whether the last write has failed, not long ago. A conflict is no failure of the storage.</summary>
-    public bool AreWritesFailing => Volatile.Read(ref _writeFailedAt) is not 0 and var at && time.GetElapsedTime(at) < FailureTime;
+    public bool AreWritesFailing
+    {
+        get
+        {
+            var failedAt = Volatile.Read(ref _writeFailedAt);
+            return failedAt != 0 && time.GetElapsedTime(failedAt) < FailureTime;
+        }
+    }
 
     /// <summary>The number of writes of buckets since the start.</summary>
     public long BucketWrites => Volatile.Read(ref _bucketWrites);

@@ -80,7 +80,8 @@ internal static class RuleMessages
         }
         else if (answer.IsLocal)
         {
-            (message.Permits, message.LocalPermits) = (0, grant.Permits);
+            message.Permits = 0;
+            message.LocalPermits = grant.Permits;
         }
 
         return message;
