@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Throttle.Core.Buckets;
 using Throttle.Core.Failures;
 using Throttle.Core.Limiters;
+using Throttle.Core.Local;
 using Throttle.Core.Rules;
 using Throttle.Core.Time;
 
@@ -87,7 +88,8 @@ public sealed partial class Decision
     /// <summary>
     /// The instant from which an allowed request may proceed; needed to return its permits later. When refused, the current time.
     /// </summary>
-    public DateTimeOffset At => Ticks.ToInstant(_at);
+    public DateTimeOffset At =>
+        Ticks.ToInstant(IsAllowed && (IsLocal || LocalInstant.IsMarked(_at)) ? LocalInstant.Told(_at, IsLocal, Rules) : _at);
 
     /// <summary>The decisive rule, or null when no enforced rule matched.</summary>
     public Rule? Rule { get; }

@@ -70,10 +70,16 @@ internal sealed class KnownRules(Rule unknown, TimeProvider time) : IDisposable
     }
 
     /// <summary>Refunds a request that this process has granted; null for any other.</summary>
-    public async ValueTask<Decision?> TryRefundAsync(ThrottleRequest request, DateTimeOffset? at, CancellationToken cancellationToken) =>
-        at is { } instant && Limits?.HasGrantedAt(instant) == true && _failClosed?.FindLocal(request) is { } named
-            ? await Limits.Throttle.ReturnAsync(named, at, cancellationToken).ConfigureAwait(false)
-            : null;
+    public async ValueTask<Decision?> TryRefundAsync(ThrottleRequest request, DateTimeOffset? at, CancellationToken cancellationToken)
+    {
+        if (Limits is not { } limits || _failClosed?.FindLocal(request) is not { } named)
+        {
+            return null;
+        }
+
+        var refunded = await limits.Throttle.ReturnAsync(named, at, cancellationToken).ConfigureAwait(false);
+        return refunded.IsReturned ? refunded : null;
+    }
 
     /// <summary>Decides a request without counting it.</summary>
     public Decision Decide(in ThrottleRequest request, Failure failure)

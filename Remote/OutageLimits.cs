@@ -14,10 +14,7 @@ namespace Throttle.Remote;
 /// </summary>
 internal sealed class OutageLimits : IDisposable
 {
-    private const int MostInstants = 50_000;
-
     private readonly LocalRules _rules = new([]);
-    private readonly RecentCache<DateTimeOffset, string> _instants = new(MostInstants);
     private readonly ConditionalWeakTable<Rule, Rule> _answered = [];
     private readonly Lock _replacing = new();
     private readonly FallbackBuckets _buckets;
@@ -49,19 +46,11 @@ internal sealed class OutageLimits : IDisposable
             _answered.TryAdd(answer.Rule, answer.Rule);
         }
 
-        if (decision.IsAllowed)
-        {
-            _instants.Add(decision.At, "");
-        }
-
         return decision;
     }
 
     /// <summary>Whether this process has made a decision, or the one that it is a part of. A server counts locally, too.</summary>
     public bool HasMade(Decision decision) => decision.Rules is [var first, ..] && _answered.TryGetValue(first.Rule, out _);
-
-    /// <summary>Whether this is the exact instant of a recent decision of this process.</summary>
-    public bool HasGrantedAt(DateTimeOffset at) => _instants.Find(at) is not null;
 
     public void Dispose()
     {

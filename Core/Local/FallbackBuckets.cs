@@ -21,6 +21,9 @@ internal sealed class FallbackBuckets(IBuckets real, IRules rules, TimeProvider 
 
     private readonly Lock _creating = new();
     private readonly LocalGrants _grants = new();
+
+    // Real grants of requests that another rule has counted here. Their instant is marked, too.
+    private readonly LocalGrants _realGrants = new();
     private volatile LocalBuckets? _local;
 
     (TimeSpan Longest, TimeProvider Time)? IBuckets.ShadowWait => real.ShadowWait;
@@ -44,9 +47,10 @@ internal sealed class FallbackBuckets(IBuckets real, IRules rules, TimeProvider 
         ? AcquireEitherAsync(call, maxWaitTicks, waitUntilDue, cancellationToken)
         : real.AcquireAsync(call, maxWaitTicks, waitUntilDue, cancellationToken);
 
-    /// <summary>The engine asks for several buckets by <see cref="IBuckets.AnswerAsync"/>.</summary>
+    /// <summary>Asks the real buckets alone. The engine asks for several by <see cref="IBuckets.AnswerAsync"/>.</summary>
     public ValueTask<Answer<LimiterDecision>[]> AcquireAllAsync(
-        BucketCall[] calls, long maxWaitTicks, bool waitUntilDue, CancellationToken cancellationToken) => throw new NotSupportedException();
+        BucketCall[] calls, long maxWaitTicks, bool waitUntilDue, CancellationToken cancellationToken) =>
+        real.AcquireAllAsync(calls, maxWaitTicks, waitUntilDue, cancellationToken);
 
     ValueTask<bool> IBuckets.AnswerAsync(BucketRequests all, Range[] requests, CancellationToken cancellationToken) =>
         Array.Exists(all.Calls, call => FallsBack(call))
@@ -71,6 +75,11 @@ internal sealed class FallbackBuckets(IBuckets real, IRules rules, TimeProvider 
         if (op is ReturnOp { IsLocal: true })
         {
             return new(Local.Run(call, op));
+        }
+
+        if (op is RefundOp refund && FallsBack(call))
+        {
+            return (ValueTask<Answer<TResult>>)(object)RefundAsync(call, refund, cancellationToken);
         }
 
         if (_local is { } local && FallsBack(call) && TryRunOnOwnGrant(local, call, op) is { } answer)
@@ -125,9 +134,59 @@ internal sealed class FallbackBuckets(IBuckets real, IRules rules, TimeProvider 
                     isFinal = false;
                 }
             }
+
+            NoteRealGrants(all, request);
         }
 
         return isFinal;
+    }
+
+    private void NoteRealGrants(BucketRequests all, Range request)
+    {
+        var places = all.PlacesOf(request);
+        if (_local is null || !places.Any(place => all.Answers[place].Value.IsLocal))
+        {
+            return;
+        }
+
+        foreach (var place in places.Where(place => FallsBack(all.Calls[place]) && !all.Answers[place].Value.IsLocal))
+        {
+            _realGrants.Add(all.Calls[place], all.Answers[place].Value.Grant);
+        }
+    }
+
+    /// <summary>Refunds the bucket that has paid. If that is the local one of another process, nothing comes back.</summary>
+    private async ValueTask<Answer<RefundResult>> RefundAsync(BucketCall call, RefundOp refund, CancellationToken cancellationToken)
+    {
+        var find = refund.Request == default ? null : new FindRequestOp(refund.Request, refund.Id);
+        if (_local is { } local)
+        {
+            var knowsId = find is not null && local.Run(call, find).Value.State is not null;
+            if ((knowsId ? refund : _grants.Find(call, refund)) is { } own)
+            {
+                return local.Run(call, own);
+            }
+        }
+
+        if (!refund.IsDated || !LocalInstant.IsMarked(refund.Grant.ValidAt))
+        {
+            return await real.RunAsync(call, refund, cancellationToken).ConfigureAwait(false);
+        }
+
+        if (_realGrants.Find(call, refund) is { } ofRealGrant)
+        {
+            return await real.RunAsync(call, ofRealGrant, cancellationToken).ConfigureAwait(false);
+        }
+
+        var trace = find is null ? new(default(RequestTrace)) : await real.RunAsync(call, find, cancellationToken).ConfigureAwait(false);
+        if (!trace.IsAnswered)
+        {
+            return trace.Without<RefundResult>();
+        }
+
+        return trace.Value.State is null
+            ? new(new RefundResult(OnceOutcome.New, IsReturned: false))
+            : await real.RunAsync(call, refund, cancellationToken).ConfigureAwait(false);
     }
 
     private async ValueTask<Answer<TResult>> RunEitherAsync<TResult>(
@@ -180,14 +239,8 @@ internal sealed class FallbackBuckets(IBuckets real, IRules rules, TimeProvider 
 
     /// <summary>Runs an operation that names a lease, a hold or a request.</summary>
     /// <returns>Null unless the bucket in this process has granted that, so that the real one must not be asked.</returns>
-    private Answer<TResult>? TryRunOnOwnGrant<TResult>(LocalBuckets local, in BucketCall call, IBucketOp<TResult> op)
+    private static Answer<TResult>? TryRunOnOwnGrant<TResult>(LocalBuckets local, in BucketCall call, IBucketOp<TResult> op)
     {
-        if (op is RefundOp refund)
-        {
-            var knowsId = refund.Request != default && local.Run(call, new FindRequestOp(refund.Request)).Value.State is not null;
-            return knowsId || _grants.Contains(call, refund.Grant.ValidAt) ? local.Run(call, op) : null;
-        }
-
         if (op is not (ReturnOp { IsOfLease: true } or RenewOp or SettleOp or WithdrawOp or ResetOp or ResetOnceOp))
         {
             return null;

@@ -1,6 +1,7 @@
 using Throttle.Core;
 using Throttle.Core.Failures;
 using Throttle.Core.Limiters;
+using Throttle.Core.Local;
 using Throttle.Core.Rules;
 using Throttle.Server.Audit;
 
@@ -41,7 +42,8 @@ internal static class DecisionReply
     public static void Write(RespWriter writer, RuleDecision said)
     {
         var isAllowed = said.IsAllowed || said.Rule.Mode != RuleMode.Enforce;
-        var at = said.IsAllowed && said.Limiter.Grant.Permits > 0 ? Core.Time.Ticks.ToInstant(said.Limiter.Grant.ValidAt) : (DateTimeOffset?)null;
+        var told = LocalInstant.Told(said.Limiter.Grant.ValidAt, said.IsLocal, [said]);
+        var at = said.IsAllowed && said.Limiter.Grant.Permits > 0 ? Core.Time.Ticks.ToInstant(told) : (DateTimeOffset?)null;
         var mode = said.Rule.Mode switch { RuleMode.Enforce => null, RuleMode.Shadow => "shadow", _ => "off" };
         var rest = new Rest(at, said.Lease, Hold: null, said.Error, mode, (said.Rule.Limit as BlockSpec)?.Reason);
         rest = rest with { IsLocal = said.IsLocal };

@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using System.Text.Json;
 using Throttle.Core;
 using Throttle.Core.Buckets;
 using Throttle.Core.Engine;
@@ -103,6 +104,80 @@ public sealed class FallbackBucketsTests : IDisposable
         Assert.False((await _real.PeekAsync(Ann)).IsAllowed);
         _link.IsCut = true;
         Assert.True((await _throttle.AcquireAsync(Ann with { Cost = 3 })).IsAllowed);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task LocalPermits_RefundedThroughAnotherProcess_DoNotReachTheRealBucket(bool hasId)
+    {
+        await _throttle.AcquireAsync(Ann with { Cost = 3 });
+        using var buckets = new FallbackBuckets(_real.Buckets, _rules, _time);
+        var other = new ThrottleEngine(_rules, buckets, new(_time), _instruments);
+        var request = hasId ? Ann with { Id = new("one") { IsOfRefund = true } } : Ann;
+        _time.Advance(TimeSpan.FromTicks(12_345_678));
+        _link.IsCut = true;
+        var granted = await _throttle.AcquireAsync(request);
+
+        var seconds = (decimal)(granted.At - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerSecond;
+        var inDouble = JsonSerializer.Deserialize<double>(JsonSerializer.Serialize(seconds));
+        var inJson = JsonSerializer.Deserialize<decimal>(JsonSerializer.Serialize(inDouble));
+        var at = DateTimeOffset.UnixEpoch.AddTicks((long)(inJson * TimeSpan.TicksPerSecond));
+        var refunded = await other.ReturnAsync(request, granted.At);
+        var rounded = await other.ReturnAsync(request, at);
+
+        Assert.True(refunded is { IsReturned: false, Error: null });
+        Assert.False(rounded.IsReturned);
+        Assert.False((await _real.PeekAsync(Ann)).IsAllowed);
+    }
+
+    [Theory]
+    [InlineData("token-bucket")]
+    [InlineData("gcra")]
+    [InlineData("leaky-bucket")]
+    [InlineData("fixed-window")]
+    [InlineData("sliding-window")]
+    [InlineData("sliding-log")]
+    public async Task Permits_RefundedWithTheirInstant_GoToTheirOwnBucketAtAnyTime(string algorithm)
+    {
+        _rules.Replace([Login with { Limit = Threes.Single(rule => rule.Limit.Algorithm == algorithm).Limit }]);
+        for (var tick = 0; tick < 30; tick++)
+        {
+            var user = new ThrottleRequest([("user", $"{tick}")], 3);
+            _link.IsCut = true;
+            var local = await _throttle.AcquireAsync(user);
+            _link.IsCut = false;
+            var real = await _throttle.AcquireAsync(user);
+            _time.Advance(TimeSpan.FromTicks(TimeSpan.TicksPerMillisecond + 1));
+
+            await _throttle.ReturnAsync(user, local.At);
+            Assert.False((await _real.PeekAsync(user)).IsAllowed);
+            await _throttle.ReturnAsync(user, real.At);
+            var isRealFull = (await _real.PeekAsync(user)).IsAllowed;
+            _link.IsCut = true;
+
+            Assert.True((await _throttle.PeekAsync(user)).IsAllowed);
+            Assert.True(isRealFull || tick == 0, $"tick {tick}");
+        }
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Request_CountedLocallyByOneRule_IsRefundedToTheRealBucketOfTheOther(bool hasId)
+    {
+        _rules.Replace([Login, Login with { Id = "other" }]);
+        var request = Ann with { Cost = 3, Id = hasId ? new("one") : null };
+        await _real.AcquireAsync(request with { Rule = "login", Id = null });
+        _link.IsCut = true;
+        var granted = await _throttle.AcquireAsync(request);
+        _link.IsCut = false;
+        _time.Advance(TimeSpan.FromSeconds(2));
+
+        await _throttle.ReturnAsync(request, granted.At);
+
+        var levels = (await _real.PeekAsync(Ann with { Cost = 0 })).Rules.Select(rule => rule.Limiter.Remaining);
+        Assert.Equal([0, 3], levels);
     }
 
     [Fact]
