@@ -21,6 +21,7 @@ internal sealed class FailClosedRules
     private readonly Dictionary<string, (Rule Rule, Wire.FailClosedRule Outline)> _rules;
     private readonly RecentCache<(string Rule, string Shape), Rule> _matches;
     private readonly RuleSet? _whole;
+    private readonly RuleSet _counted;
 
     /// <summary>Reads the server's message.</summary>
     /// <exception cref="FormatException">The rules are those of a later version.</exception>
@@ -31,13 +32,13 @@ internal sealed class FailClosedRules
         _rules = message.Rules.Concat(message.LocalRules)
             .ToDictionary(one => one.Rule, one => (RuleTerms.Parse(one.Rule, one.Terms), one), StringComparer.Ordinal);
         _whole = message.Whole ? new(message.Rules.Select(one => _rules[one.Rule].Rule)) : null;
-        CountedLocally = [.. _rules.Values.Select(known => known.Rule).Where(Counts).Select(rule => rule with { InsteadOf = [] })];
+        _counted = new(_rules.Values.Select(known => known.Rule).Where(Counts).Select(rule => rule with { InsteadOf = [] }));
     }
 
     public string Tag { get; }
 
     /// <summary>The rules with <c>on-error: local</c>, to be asked by name.</summary>
-    public IReadOnlyList<Rule> CountedLocally { get; }
+    public IReadOnlyList<Rule> CountedLocally => _counted.Rules;
 
     /// <summary>Whether a rule refuses requests that cannot be checked.</summary>
     public static bool Denies(Rule rule) => rule is { OnError: OnError.Deny, Mode: RuleMode.Enforce, Limit: not UnlimitedSpec };
@@ -69,12 +70,11 @@ internal sealed class FailClosedRules
     /// <summary>Returns a request that names those of its rules that count in this process; null if none is known.</summary>
     public ThrottleRequest? FindLocal(ThrottleRequest request)
     {
-        // Without the conditions, a key from the parts of a path is unknown. All clients would share one bucket.
         ThrottleRequest[] parts =
         [
             .. from part in request.Split()
                from rule in RulesOf(part)
-               where Counts(rule) && (_whole is not null || part.Key is not null || HasKeyAndCost(rule, part.Attributes))
+               where Counts(rule)
                select part with { Rule = rule.Id, Id = request.Id, MaxWait = request.MaxWait },
         ];
         return parts.Length == 0 ? null : ThrottleRequest.AllOf(parts);
@@ -94,10 +94,12 @@ internal sealed class FailClosedRules
             return _rules.TryGetValue(named, out var only) ? [only.Rule] : [];
         }
 
+        var counted = MatchesOf(_counted, request);
         return from known in _rules.Values
-               where known.Outline.Conditional
-                   ? _matches.Find((known.Rule.Id, ShapeOf(request.Attributes, known.Outline))) is not null
-                   : HasKeyAndCost(known.Rule, request.Attributes)
+               where Counts(known.Rule)
+                   ? counted.Contains(_counted.IndexOf(known.Rule.Id))
+                   : known.Outline.Conditional || HasKeyAndCost(known.Rule, request.Attributes)
+               where !known.Outline.Conditional || _matches.Find((known.Rule.Id, ShapeOf(request.Attributes, known.Outline))) is not null
                select known.Rule;
     }
 
@@ -108,16 +110,7 @@ internal sealed class FailClosedRules
             return set.IndexOf(named) is >= 0 and var index ? [index] : [];
         }
 
-        var matches = new MatchBuffer(stackalloc int[16]);
-        try
-        {
-            set.Match(request.Attributes, ref matches);
-            return matches.Items.ToArray();
-        }
-        finally
-        {
-            matches.Dispose();
-        }
+        return set.MatchAll(request.Attributes);
     }
 
     /// <summary>Returns a rule as it holds for the caller's key and plan.</summary>

@@ -6,6 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
+using Throttle.Core.Rules.Matching;
 using Throttle.Remote.Messages;
 using Throttle.Server.Access;
 using Throttle.Server.Hosting;
@@ -17,7 +18,7 @@ namespace Throttle.Server.Remote;
 /// <summary>
 /// Tells the client of one stream which rules have <c>on-error: deny</c> or <c>local</c>, so that it can apply them in an outage.
 /// The patterns of conditions may be secrets, so only a caller that may read all rules gets them. Others get the names
-/// of the attributes that the conditions test.
+/// of the attributes that the conditions test, and the paths from which a local count takes a name in braces.
 /// </summary>
 internal sealed class FailClosedFeed(IRules rules, HttpContext context)
 {
@@ -57,16 +58,28 @@ internal sealed class FailClosedFeed(IRules rules, HttpContext context)
     private static Wire.FailClosedRules OutlineOf(RuleSet set)
     {
         var exceptions = set.Rules.SelectMany(rule => rule.InsteadOf, (rule, id) => (rule, id)).ToLookup(pair => pair.id, pair => pair.rule, StringComparer.Ordinal);
-        var outlines = set.Rules.Where(AppliesInOutage).Select(set.AsMatched).ToLookup(rule => rule.OnError, rule => new Wire.FailClosedRule
+        var outlines = set.Rules.Where(AppliesInOutage).Select(set.AsMatched).ToLookup(rule => rule.OnError, rule => OutlineOf(rule, exceptions[rule.Id]));
+        return Tagged(set, isWhole: false, outlines[OnError.Deny], outlines[OnError.Local]);
+    }
+
+    private static Wire.FailClosedRule OutlineOf(Rule rule, IEnumerable<Rule> exceptions)
+    {
+        var isLocal = rule.OnError == OnError.Local;
+        var counted = RuleNames.ReadBy(rule with { Match = [] }).ToList();
+        var shown = rule.Match.Where(condition => isLocal && RuleView.ParametersOf([condition]).Any(counted.Contains)).ToList();
+        var hidden = rule with { Match = [.. rule.Match.Except(shown)] };
+        var deciding = exceptions.Prepend(hidden).SelectMany(DecidingAttributes).ToList();
+
+        // The client learns by the attributes of requests, so the path stands for its parts.
+        var paths = shown.Where(condition => RuleView.ParametersOf([condition]).Any(deciding.Contains));
+        var outline = rule with { Match = [.. shown], OnlyByName = false, InsteadOf = [] };
+        return new()
         {
             Rule = rule.Id,
-            Terms = rule.OnError == OnError.Local
-                ? RuleTerms.WriteWhole(rule with { Match = [], OnlyByName = false, InsteadOf = [] })
-                : RuleTerms.Write(rule),
-            Conditional = rule.Match.Count > 0 || rule.OnlyByName || exceptions.Contains(rule.Id) || DecidingAttributes(rule).Any(),
-            Attributes = { exceptions[rule.Id].Prepend(rule).SelectMany(DecidingAttributes).Distinct(StringComparer.Ordinal) },
-        });
-        return Tagged(set, isWhole: false, outlines[OnError.Deny], outlines[OnError.Local]);
+            Terms = isLocal ? RuleTerms.WriteWhole(outline) : RuleTerms.Write(rule),
+            Conditional = hidden.Match.Count > 0 || rule.OnlyByName || exceptions.Any() || deciding.Count > 0,
+            Attributes = { deciding.Union(paths.Select(condition => condition.Attribute), StringComparer.Ordinal) },
+        };
     }
 
     /// <summary>Returns the attributes whose values decide whether a rule limits a request. Those that it only needs to find or to miss are left out.</summary>

@@ -21,6 +21,11 @@ public sealed class RemoteLocalTests : IAsyncLifetime, IDisposable
           - { id: login, match: { path: /login }, key: [ip], on-error: local, limit: { algorithm: gcra, rate: 1/h, burst: 3 } }
           - { id: staff, match: { role: staff }, instead-of: [login], limit: { algorithm: unlimited } }
           - { id: named, only-by-name: true, key: [shop], on-error: local, limit: { algorithm: concurrency, limit: 1, lease: 1m } }
+          - id: resets
+            match: { path: "/users/{name}/reset", method: POST }
+            key: [name]
+            on-error: local
+            limit: { algorithm: gcra, rate: 1/h, burst: 2 }
           - id: plans
             key: [tenant]
             on-error: local
@@ -72,6 +77,10 @@ public sealed class RemoteLocalTests : IAsyncLifetime, IDisposable
             (new([("path", "/other"), ("ip", "2")]), 6),
             (new([("path", "/login"), ("ip", "2"), ("role", "staff")]), 6),
             (new([("user", "1")]), 6),
+            (Reset("ann"), 2),
+            (Reset("bob"), 2),
+            (Reset("bob") with { Rule = "resets" }, 0),
+            (Reset("bob", "GET"), 6),
             (new([("tenant", "1"), ("plan", "free"), ("user", "1")]), 2),
             (new([("tenant", "2"), ("plan", "gold")]), 4),
             (new([("tenant", "3"), ("card", "1")]), 0),
@@ -130,7 +139,10 @@ public sealed class RemoteLocalTests : IAsyncLifetime, IDisposable
     {
         var throttle = RemoteThrottle.Create(_link.Address, new() { Token = mayRead ? _reader : _asker });
         Assert.False((await throttle.AcquireAsync(Login)).IsLocal);
+        Assert.False((await throttle.AcquireAsync(Reset("ann"))).IsLocal);
         await _link.CutAsync();
         return throttle;
     }
+
+    private static ThrottleRequest Reset(string name, string method = "POST") => new([("path", $"/users/{name}/reset"), ("method", method)]);
 }
