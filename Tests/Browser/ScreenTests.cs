@@ -92,6 +92,25 @@ public sealed class ScreenTests(Chromium chromium) : BrowserTest(chromium)
     }
 
     [BrowserFact]
+    public async Task Cluster_WithABrokenLink_NamesItsEnds()
+    {
+        const string Answer = """
+            {"rulesVersion":1,"nodes":[
+              {"name":"a","status":"active","rulesVersion":1,"buckets":0,"startedAt":1,"unreachable":["<b>"]},
+              {"name":"<b>","status":"active","rulesVersion":1,"buckets":0,"startedAt":1,"unreachable":[]}]}
+            """;
+        await using var server = await ConsoleServer.StartAsync(silos: 0);
+        var page = await Browser.OpenAsync();
+        await server.EnterAsync(page);
+        await page.RouteAsync("**/v1/cluster*", route => route.FulfillAsync(new() { ContentType = "application/json", Body = Answer }));
+
+        await page.GotoAsync(new Uri(server.Address, "/console#/cluster").ToString());
+
+        await Assertions.Expect(page.GetByText("A link is broken a cannot reach <b>.")).ToBeVisibleAsync();
+        await page.ScreenshotAsync(new() { Path = Path.Combine(Repository.Root, "artifacts", "console", "broken-link.png") });
+    }
+
+    [BrowserFact]
     public async Task Check_OfAButtonWithoutAName_FindsIt()
     {
         var page = await Browser.OpenAsync();

@@ -1,3 +1,7 @@
+using System.Text.Json;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
 using Throttle.Server;
 
 namespace Throttle.Tests.Cli;
@@ -107,6 +111,26 @@ public sealed class ActivityTests : IDisposable
         Assert.StartsWith("Last minute: 4 requests, 50.0 % refused. 99 % take at most ", run.Output, StringComparison.Ordinal);
         Assert.Matches(@"\n +local +active +", run.Output);
         Assert.Contains("\"rulesVersion\":1", json.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Status_WithABrokenLink_NamesItsEnds()
+    {
+        const string Nodes = """
+            {"rulesVersion":1,"regions":[],"nodes":[
+              {"name":"a","status":"active","version":"1","startedAt":1,"rulesVersion":1,"buckets":0,"storage":null,"unreachable":["b"]},
+              {"name":"b","status":"active","version":"1","startedAt":1,"rulesVersion":1,"buckets":0,"storage":null,"unreachable":[]}]}
+            """;
+        const string Series = """{"rules":[],"latency":{"allowed":{"p50":null,"p99":null},"refused":{"p50":null,"p99":null}}}""";
+        var builder = WebApplication.CreateEmptyBuilder(new());
+        builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
+        await using var server = builder.Build();
+        server.Run(context => context.Response.WriteAsJsonAsync(JsonElement.Parse(context.Request.Path == "/v1/cluster" ? Nodes : Series)));
+        await server.StartAsync();
+
+        var run = await CommandRun.RunAsync("status", "--server", server.Urls.Single());
+
+        Assert.Equal(["a cannot reach b."], run.Output.Split('\n').Where(line => line.Contains("cannot reach", StringComparison.Ordinal)));
     }
 
     [Fact]

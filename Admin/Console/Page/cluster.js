@@ -14,8 +14,10 @@ export async function cluster(main, _, { signal }) {
     const silent = found.nodes.filter(node => node.status !== 'active');
     const behind = found.nodes.filter(node => node.status === 'active' && node.rulesVersion !== found.rulesVersion);
     const problems = [...new Set(found.nodes.map(node => node.storage?.problem).filter(Boolean))];
-    fill(state, h('strong', { class: silent.length || problems.length || behind.length ? 'warn' : 'good' },
-      silent.length ? `${silent.length} of ${found.nodes.length} nodes ${silent.length === 1 ? 'does' : 'do'} not answer` : problems.length ? 'Storage fails' : behind.length ? 'Some nodes apply older rules' : found.nodes.length === 1 ? 'The node answers' : `All ${found.nodes.length} nodes answer`),
+    const cutOff = found.nodes.filter(node => node.unreachable?.length > 0);
+    fill(state, h('strong', { class: silent.length || cutOff.length || problems.length || behind.length ? 'warn' : 'good' },
+      silent.length ? `${silent.length} of ${found.nodes.length} nodes ${silent.length === 1 ? 'does' : 'do'} not answer` : cutOff.length ? 'A link is broken' : problems.length ? 'Storage fails' : behind.length ? 'Some nodes apply older rules' : found.nodes.length === 1 ? 'The node answers' : `All ${found.nodes.length} nodes answer`),
+    ...cutOff.map(node => ` ${node.name} cannot reach ${node.unreachable.join(' and ')}.`),
     ` The newest rules are version ${found.rulesVersion}.`);
     fill(list, table('Nodes', [['Node'], ['Status'], ['Rules', 'number'], ['Buckets', 'number'], ['Storage writes', 'number'], ['Failed', 'number'], ['99 % under', 'number'], ['Version'], ['Since']],
       found.nodes.map(node => row(
