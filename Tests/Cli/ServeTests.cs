@@ -257,6 +257,28 @@ public sealed class ServeTests : IDisposable
         ApprovedMessages.Expect("port in use", node.Error.Replace(url, "URL", StringComparison.Ordinal));
     }
 
+    [UnixFact]
+    [Trait("Category", "Exhaustive")]
+    public async Task Serve_StoredRulesOnAMachineWithoutTimeZones_NamesThePackage()
+    {
+        var rules = _folder.Write("rules.yaml", """
+            version: 1
+            rules:
+              - { id: daily, limit: { algorithm: fixed-window, limit: 1, calendar: day, time-zone: Europe/Berlin } }
+            """);
+        string[] serve = ["serve", "--urls", "http://127.0.0.1:0", "--redis-port", "0", "--grpc-port", "0", "--data", _folder.PathOf("data")];
+        await using var first = ThrottleProcess.Start([.. serve, "--rules", rules]);
+        await first.WaitForOutputAsync("curl -i ");
+        first.Terminate();
+        await first.WaitForExitAsync();
+        var program = typeof(Throttle.Cli.Terminal).Assembly.Location;
+
+        var run = await TestProcess.RunAsync("env", [$"TZDIR={_folder.Root}", "dotnet", program, .. serve]);
+
+        Assert.Equal(1, run.ExitCode);
+        Assert.Contains("install the package tzdata", run.Error, StringComparison.Ordinal);
+    }
+
     [Fact]
     [Trait("Category", "Exhaustive")]
     public async Task Serve_RedisPortInUse_IsOneClearLine()
