@@ -19,13 +19,42 @@ internal sealed class RedisLink(RedisAddress address, IRedisConnection primary, 
     /// <exception cref="IOException">Redis cannot be reached, or refuses.</exception>
     public static async Task<RedisLink> OpenAsync(RedisAddress address, string unusedKey)
     {
+        RedisLink link;
         try
         {
-            return new(address, await RedisPrimary.ConnectAsync(address, unusedKey).ConfigureAwait(false), unusedKey);
+            link = new(address, await RedisPrimary.ConnectAsync(address, unusedKey).ConfigureAwait(false), unusedKey);
         }
         catch (Exception e) when (RedisErrors.IsOfRedis(e))
         {
             throw Explain(address, e);
+        }
+
+        try
+        {
+            await link.CheckUnreportedRightsAsync().ConfigureAwait(false);
+            return link;
+        }
+        catch
+        {
+            await link.DisposeAsync().ConfigureAwait(false);
+            throw;
+        }
+    }
+
+    /// <exception cref="IOException">A right is missing, without which calls would hang, or go to another database.</exception>
+    public async Task CheckUnreportedRightsAsync()
+    {
+        var missing = await RunAsync(database => RedisRights.FindUnreportedAsync(database, unusedKey)).ConfigureAwait(false);
+        if (missing.Contains("SELECT"))
+        {
+            throw address.Failure(
+                "its user may not run SELECT, so Redis would use database 0; grant SELECT, or name database 0 if your data is there",
+                isRefusal: true);
+        }
+
+        if (missing.Length > 0)
+        {
+            throw Refuse(missing);
         }
     }
 

@@ -33,12 +33,24 @@ internal static class RedisRights
         return [.. commands.Where((_, i) => tries[i].Exception?.InnerException is { } e && RedisErrors.IsForbidden(e))];
     }
 
+    /// <summary>Returns the missing rights that the client would not report. It uses database 0 without SELECT.</summary>
+    public static async Task<string[]> FindUnreportedAsync(IDatabase database, string unusedKey)
+    {
+        string[] commands = database.Database == 0 ? ["SCRIPT", "EVALSHA"] : ["SCRIPT", "EVALSHA", "SELECT"];
+        var missing = await FindMissingAsync(database, unusedKey, commands).ConfigureAwait(false);
+
+        // If the client cannot load a script, it sends the text each time.
+        return missing.Contains("SCRIPT") ? [.. missing.Except(["SCRIPT", "EVALSHA"])] : missing;
+    }
+
     private static async Task TryAsync(IDatabase database, RedisKey key, string command)
     {
         object[] arguments = command switch
         {
             "EVAL" => ["return 0", 1, key],
             "EVALSHA" => [new string('0', 40), 1, key],
+            "SCRIPT" => ["LOAD", "return 0"],
+            "SELECT" => [database.Database],
             _ => [key, .. Arguments[command]],
         };
         await database.ExecuteAsync(command, arguments, CommandFlags.DemandMaster).ConfigureAwait(false);

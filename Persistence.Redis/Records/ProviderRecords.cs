@@ -74,6 +74,7 @@ internal sealed class ProviderRecords(IServiceProvider services, string serviceI
     public async Task<string?> CheckRightsAsync()
     {
         var link = (await ConnectOnceAsync().ConfigureAwait(false)).Link;
+        await link.CheckUnreportedRightsAsync().ConfigureAwait(false);
         var missing = await link.FindMissingAsync(Writing).ConfigureAwait(false);
         _lacksHmset = missing.Contains("HMSET");
         string[] needed = [.. missing.Except(_lacksHmset ? ["HMSET"] : ["HSET"])];

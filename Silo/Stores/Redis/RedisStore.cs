@@ -32,6 +32,7 @@ internal sealed class RedisStore(RedisLink link, string serviceId, TimeProvider 
 
     public override async Task<string?> FindMissingRightsAsync()
     {
+        await link.CheckUnreportedRightsAsync().ConfigureAwait(false);
         var missing = await link.FindMissingAsync("HGET", "HSET").ConfigureAwait(false);
         return missing.Length == 0 ? null : link.Refuse(missing).Message;
     }

@@ -40,6 +40,17 @@ public sealed class RentedRedisTests : RedisApplication
     }
 
     [RedisFact]
+    public async Task Silo_WithoutTheRightToChooseItsDatabase_NamesItAndDoesNotStart()
+    {
+        await Redis.TellAsync($"{RedisRightsTests.UserOfTheManual} ~shop/* -select");
+        var login = $"{Login},defaultDatabase=2";
+
+        var thrown = await Assert.ThrowsAnyAsync<Exception>(() => StartAsync(silo => silo.AddThrottleRedisStorage(login)));
+
+        Assert.Contains("grant SELECT", thrown.GetBaseException().Message, StringComparison.Ordinal);
+    }
+
+    [RedisFact]
     public async Task Silo_WithAMultiplexerThatIsNoAdmin_WarnsOfEvictionAndOfAMissingLog()
     {
         await Redis.TellAsync("CONFIG SET maxmemory-policy allkeys-lru\r\nCONFIG SET appendonly no");

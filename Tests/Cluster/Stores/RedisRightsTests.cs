@@ -12,6 +12,29 @@ public sealed class RedisRightsTests
         .First(line => line.StartsWith("ACL SETUSER", StringComparison.Ordinal));
 
     [RedisFact]
+    public async Task Server_WithoutARightThatItsClientWouldNotReport_NamesItAndWritesNothing()
+    {
+        await using var redis = await RedisServer.StartAsync();
+        var url = $"redis://throttle:PASSWORD@127.0.0.1:{redis.Port}/2?{Patience.OfRedisUrl}";
+        foreach (var command in new[] { "SELECT", "EVALSHA" })
+        {
+            await redis.TellAsync($"{UserOfTheManual} -{command}");
+            await using var refused = new DataServer { SharedStore = ("Cluster:Redis", url) };
+
+            var failure = await Assert.ThrowsAsync<ServerStartException>(() => refused.StartAsync());
+
+            Assert.Contains($"grant {command}", failure.Message, StringComparison.Ordinal);
+            Assert.DoesNotContain("keys=", await redis.TellAsync("INFO keyspace"), StringComparison.Ordinal);
+        }
+
+        await redis.TellAsync($"{UserOfTheManual} -evalsha -script");
+        await using var server = new DataServer { SharedStore = ("Cluster:Redis", url) };
+        await server.StartAsync();
+        await server.SendAllAsync("POST /v1/buckets/prepaid/a/credit {'permits':5}");
+        Assert.Contains("db2:", await redis.TellAsync("INFO keyspace"), StringComparison.Ordinal);
+    }
+
+    [RedisFact]
     public async Task Server_WithTheRightsOfTheManual_WorksAndWarnsOfWhatIsMissing()
     {
         await using var redis = await RedisServer.StartAsync("--appendonly", "yes");
