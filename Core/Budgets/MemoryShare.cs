@@ -26,6 +26,9 @@ internal sealed class MemoryShare(BucketMemory all)
     /// <summary>Whether a new key fits. Keys that each bring an id must leave room for the ids of known ones.</summary>
     public bool HasRoomForKey => !all.CountsKeys || HasRoom(KeysOrSmallContents, KeyFactor);
 
+    /// <summary>Whether the keys have taken room that belongs to other rules.</summary>
+    public bool IsOverfull => all.CountsKeys && Volatile.Read(ref _keys) > (KeyFactor + 1) * all.Free;
+
     /// <summary>The bytes that new keys can still take, without an overdraft.</summary>
     public long FreeForKeys => all.CountsKeys ? ((KeyFactor * all.Free) - KeysOrSmallContents) / (KeyFactor + 1) : long.MaxValue;
 

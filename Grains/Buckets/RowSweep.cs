@@ -19,7 +19,7 @@ internal sealed class RowSweep(SiloContext silo, OwnedBuckets owned)
     private const int LeastChecked = 2_000;
     private const int SweepsOfPass = 240;
     private const int CheckedForChange = 4;
-    private const int MostUnpacked = 10_000;
+    private const int MostMoved = 10_000;
 
     private static readonly TimeSpan CrowdedPause = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
@@ -75,11 +75,19 @@ internal sealed class RowSweep(SiloContext silo, OwnedBuckets owned)
 
     private void SweepPacked()
     {
+        if (owned.PackedCount == 0)
+        {
+            return;
+        }
+
+        // Packs take their room from what the rows have left free.
+        var overfull = owned.ShardedTables.Where(table => table.IsOverfull).ToArray();
         var shards = owned.Shards.All;
-        for (int visited = 0, unpacked = 0; visited < shards.Count && unpacked < MostUnpacked; visited++)
+        for (int visited = 0, moved = 0; visited < shards.Count && moved < MostMoved; visited++)
         {
             _nextShard = (_nextShard + 1) % shards.Count;
-            unpacked += shards[_nextShard].PackedCount > 0 ? shards[_nextShard].SweepPacked() : 0;
+            var shard = shards[_nextShard];
+            moved += shard.PackedCount > 0 || overfull.Length > 0 ? shard.SweepPacked(overfull) : 0;
         }
     }
 

@@ -34,6 +34,9 @@ internal sealed class BucketTable(string owner, BucketRoom room)
     /// <inheritdoc cref="RoomShare.HasRoom"/>
     public bool HasRoomForRow => Share.HasRoom;
 
+    /// <inheritdoc cref="Core.Budgets.MemoryShare.IsOverfull"/>
+    public bool IsOverfull => Share.Memory.IsOverfull;
+
     public BucketEntries Entries { get; } = new(owner);
 
     /// <summary>The entries that have a bucket in memory. A bucket that wakes or falls asleep meanwhile is not missed.</summary>

@@ -183,25 +183,20 @@ internal sealed partial class OwnedBuckets(
     /// <param name="limit">The most keys to return, 1 or more.</param>
     public string[] KeysOf(string ruleId, string? after, int limit)
     {
-        var first = new PriorityQueue<string, string>(Comparer<string>.Create((a, b) => string.CompareOrdinal(b, a)));
+        // A row that is packed meanwhile is seen twice.
+        var first = new SortedSet<string>(StringComparer.Ordinal);
         var (counting, queues) = (_rules.GetValueOrDefault(ruleId), _queues.GetValueOrDefault(ruleId)?.Buckets ?? []);
         var entries = queues.Where(queue => counting?.Entries.Find(queue.Key) is not { Room: > 0 }).Concat(counting?.Buckets ?? []);
         foreach (var key in entries.Select(entry => entry.Key).Concat(Parcels.Where(item => item.Owner == ruleId).Select(item => item.Key)))
         {
-            if (after is null || string.CompareOrdinal(key, after) > 0)
+            var isOnPage = string.CompareOrdinal(key, after) > 0 && (first.Count < limit || string.CompareOrdinal(key, first.Max) < 0);
+            if (isOnPage && first.Add(key) && first.Count > limit)
             {
-                // Once the queue is full, the last of the keys is dropped.
-                _ = first.Count < limit ? Enqueue(first, key) : first.EnqueueDequeue(key, key);
+                first.Remove(first.Max!);
             }
         }
 
-        var keys = new string[first.Count];
-        for (var i = keys.Length - 1; i >= 0; i--)
-        {
-            keys[i] = first.Dequeue();
-        }
-
-        return keys;
+        return [.. first];
     }
 
     private OwnedBucket? Find(in BucketCall call)
@@ -225,12 +220,6 @@ internal sealed partial class OwnedBuckets(
 
         // Under an override, all plans have the same rule. The owner must still learn the plan that applies afterwards.
         return call is { Caller: not null, Override: not null } && call.Caller != bucket.Caller ? null : bucket;
-    }
-
-    private static string Enqueue(PriorityQueue<string, string> queue, string key)
-    {
-        queue.Enqueue(key, key);
-        return key;
     }
 
     private Failure? MakeRoom(BucketTable table, OwnedBucket bucket, int bytes) => room.MakeRoom(

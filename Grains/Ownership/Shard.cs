@@ -122,18 +122,30 @@ internal sealed class Shard(int number, OwnedBuckets owned)
         }
     }
 
-    /// <summary>Drops the packed rows that have ended, and unpacks those that have room by now.</summary>
+    /// <summary>Drops the packed rows that have ended, unpacks those that have room by now, and packs those that have none.</summary>
+    /// <param name="overfull">The tables whose rows may be packed.</param>
     /// <returns>The number of rows that were looked at.</returns>
-    public int SweepPacked()
+    public int SweepPacked(BucketTable[] overfull)
     {
         lock (_gate)
         {
             lock (_adding)
             {
+                if (!AdmitsKeys)
+                {
+                    return 0;
+                }
+
                 var now = owned.Clock.Now;
-                var items = AdmitsKeys ? _overflow.Take(pack => pack.EndsAt <= now || owned.TableOf(pack.Owner).HasRoomForRow) : [];
+                var items = _overflow.Take(pack => pack.EndsAt <= now || owned.TableOf(pack.Owner).HasRoomForRow);
                 Place(items);
-                return items.Count;
+                var packed = _overflow.PackExcess(overfull);
+                if (packed > 0)
+                {
+                    Volatile.Write(ref _lastMove, owned.Shards.CountMove());
+                }
+
+                return items.Count + packed;
             }
         }
     }

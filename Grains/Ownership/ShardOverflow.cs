@@ -6,7 +6,7 @@ namespace Throttle.Grains.Ownership;
 /// Places the rows that come to a shard: in their tables, or packed if their rule has no room. Use it under the shard's lock for adding.
 /// </summary>
 /// <remarks>
-/// A key is packed or in its table, never both. Packed rows take about a twentieth of the memory, so one silo can hold the rows of many.
+/// A key is packed or in its table, never both. Packed rows take far less memory, so one silo can hold the rows of many.
 /// </remarks>
 internal sealed class ShardOverflow(int number, OwnedBuckets owned)
 {
@@ -95,6 +95,26 @@ internal sealed class ShardOverflow(int number, OwnedBuckets owned)
         return item is not null;
     }
 
+    /// <summary>Packs rows of tables for as long as these have room that belongs to other rules.</summary>
+    /// <returns>The number of rows that were packed.</returns>
+    public int PackExcess(BucketTable[] tables)
+    {
+        var items = new List<ShardItem>();
+        foreach (var table in tables.Where(table => table.IsOverfull))
+        {
+            foreach (var (key, row) in QuietRowsOf(table).TakeWhile(_ => table.IsOverfull))
+            {
+                if (TryTake(table, key, row) is { } item)
+                {
+                    items.Add(item);
+                }
+            }
+        }
+
+        Add(PackedRows.Pack(items, owned.Serializer));
+        return items.Count;
+    }
+
     /// <summary>A row that a timer must wake gets its place in any case.</summary>
     private bool TryAddRow(ShardItem item, OwnedBucket row)
     {
@@ -108,27 +128,33 @@ internal sealed class ShardOverflow(int number, OwnedBuckets owned)
         return true;
     }
 
+    private IEnumerable<(string Key, BucketRow Row)> QuietRowsOf(BucketTable table) =>
+        from key in table.Entries.KeysIn(number)
+        let row = table.Entries.Find(key) as BucketRow
+        where row is { WakeAt: Ticks.Never } && !Monitor.IsEntered(row)
+        select (key, row);
+
     private ShardItem? TryTakeQuietRow(BucketTable table)
     {
-        var sleeping = from key in table.Entries.KeysIn(number)
-                       let row = table.Entries.Find(key) as BucketRow
-                       where row is { WakeAt: Ticks.Never } && !Monitor.IsEntered(row)
-                       select (Key: key, Row: row);
-        var (quietKey, quiet) = sleeping.Take(MostCompared).OrderBy(entry => entry.Row.RepeatedAt).FirstOrDefault();
+        var (key, row) = QuietRowsOf(table).Take(MostCompared).OrderBy(entry => entry.Row.RepeatedAt).FirstOrDefault();
+        return row is null ? null : TryTake(table, key, row);
+    }
 
+    private ShardItem? TryTake(BucketTable table, string key, BucketRow row)
+    {
         // The lock of a bucket comes before that for adding, so this must not wait for it.
-        if (quiet is null || !Monitor.TryEnter(quiet))
+        if (!Monitor.TryEnter(row))
         {
             return null;
         }
 
         try
         {
-            return table.TryReplace(quietKey, quiet, null) ? quiet.ToItem(table.Owner, quietKey, owned.Clock.Now) : null;
+            return table.TryReplace(key, row, null) ? row.ToItem(table.Owner, key, owned.Clock.Now) : null;
         }
         finally
         {
-            Monitor.Exit(quiet);
+            Monitor.Exit(row);
         }
     }
 }

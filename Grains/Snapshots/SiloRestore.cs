@@ -56,7 +56,7 @@ internal sealed partial class SiloRestore(
         LearnLosses(found, isFirst: running is null);
         if (found.Whole is not [])
         {
-            _unpacked!.MoveTo(RestoreShard);
+            _unpacked!.MoveTo((number, page, packs) => owned.Shards[number].Restore(page, packs));
         }
 
         _unpacked = null;
@@ -187,18 +187,6 @@ internal sealed partial class SiloRestore(
         else if (hasCrashed && isFirst)
         {
             LogNoSnapshot(log);
-        }
-    }
-
-    private void RestoreShard(int number, ShardPage page, PackedRows[] packs)
-    {
-        var shard = owned.Shards[number];
-        shard.Restore(page, packs);
-
-        // Rows take less memory than a parcel.
-        if (silo.Options.IsAlone && page.Items.Length + packs.Sum(pack => pack.Count) == page.Seal?.Rows)
-        {
-            shard.TryOpen(claim: null, latestLoss: 0);
         }
     }
 

@@ -4,6 +4,7 @@ using Throttle.Core.Rules;
 using Throttle.Grains.Buckets;
 using Throttle.Grains.Outages;
 using Throttle.Grains.Ownership;
+using Throttle.Grains.Shards;
 using Throttle.Tests.Cluster.Harness;
 
 namespace Throttle.Tests.Cluster.Membership;
@@ -54,6 +55,26 @@ public sealed class FullSiloTests
 
         await AssertOneLeftAsync(cluster);
         await AssertRoomForOthersAsync(cluster);
+    }
+
+    [Fact]
+    public async Task Sweep_AfterPacksHaveTakenTheFreeRoom_GivesItBackToOtherRules()
+    {
+        await FillAndStopAsync();
+        await using var cluster = await ThrottleCluster.StartAsync(Small(MemoryBytes));
+        var services = cluster.Silos[0].ServiceProvider;
+        var owned = services.GetRequiredService<OwnedBuckets>();
+        var directory = services.GetRequiredService<ShardDirectory>();
+        await Task.WhenAll(owned.Shards.All.Select(shard => directory.WaitForOpeningAsync(shard, CancellationToken.None)));
+        var memory = owned.Room.Memory;
+
+        // As the packs of further silos would.
+        memory.Add(MemoryBytes / 2);
+        await services.GetRequiredService<RowSweep>().SweepAsync();
+
+        Assert.InRange(memory.Free, 1, MemoryBytes);
+        await AssertRoomForOthersAsync(cluster);
+        await AssertOneLeftAsync(cluster);
     }
 
     [Fact]
