@@ -17,6 +17,9 @@ internal sealed class PeerLinks(SiloAgents agents, ILocalSiloDetails self)
     /// <summary>The active hosts that have been silent for several rounds, in order.</summary>
     public SiloAddress[] Unreachable => Array.FindAll(agents.ActiveSilos, host => _silentRounds.GetValueOrDefault(host) >= SilentRounds);
 
+    /// <summary>The active hosts that have not answered in the last round.</summary>
+    public SiloAddress[] Doubted => Array.FindAll(agents.ActiveSilos, host => _silentRounds.GetValueOrDefault(host) > 0);
+
     /// <summary>The answers of the last round.</summary>
     public IReadOnlyDictionary<SiloAddress, SiloDetailsWire> Answers { get; private set; } = new Dictionary<SiloAddress, SiloDetailsWire>();
 

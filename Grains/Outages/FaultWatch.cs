@@ -20,6 +20,7 @@ internal sealed partial class FaultWatch(
     HostMembership hosts,
     StoreComparison comparison,
     ShardHomes homes,
+    ShardDirectory directory,
     Rebalancer rebalancer,
     OwnerCircuits circuits,
     IStorageProbe probe,
@@ -82,7 +83,7 @@ internal sealed partial class FaultWatch(
     /// <summary>Spares callers the time-out that would otherwise show that a host is away.</summary>
     public void OpenCircuits()
     {
-        foreach (var host in links.Unreachable.Concat(hosts.Departed))
+        foreach (var host in links.Doubted.Concat(hosts.Departed))
         {
             circuits.Suspect(host.GetConsistentHashCode());
         }
@@ -93,6 +94,10 @@ internal sealed partial class FaultWatch(
     {
         links.BeginRound();
         OpenCircuits();
+        if (links.Doubted is { Length: > 0 } silent)
+        {
+            directory.BlameAsync(silent).Ignore();
+        }
 
         // A silo with storage in memory would take its part of the records with it.
         var isLeaving = life.Phase != SiloPhase.Active || (server is not null && Fault is not null);

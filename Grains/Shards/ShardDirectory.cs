@@ -89,6 +89,27 @@ internal sealed class ShardDirectory(
         return true;
     }
 
+    /// <summary>
+    /// Gives a silent host the shards that are not where their entries say. A call for one would be passed on to it, and wait for its
+    /// time-out. It never throws.
+    /// </summary>
+    public async Task BlameAsync(SiloAddress[] silent)
+    {
+        var before = _hosts.ToArray();
+        var others = agents.ActiveSilos.Except([self.SiloAddress, .. silent]).ToArray();
+        var asking = agents.AskAsync<ShardList>(others, agent => agent.ListShardsAsync()!, CancellationToken.None);
+        var lists = await asking.ConfigureAwait(false);
+        foreach (var (shard, known) in before.Index())
+        {
+            var place = Array.IndexOf(others, known);
+            if (place >= 0 && lists[place]?.Has(shard) == false)
+            {
+                var serving = Array.FindIndex(lists, list => list?.Has(shard) == true);
+                Correct(shard, serving >= 0 ? others[serving] : silent[0], known);
+            }
+        }
+    }
+
     /// <summary>Asks the homes of shards to open them; see <see cref="ISiloAgent.OpenShardsAsync"/>. It never throws.</summary>
     public Task OpenAtHomeAsync(IEnumerable<Shard> shards)
     {
