@@ -69,10 +69,13 @@ internal sealed class KnownRules(Rule unknown, TimeProvider time) : IDisposable
             : new(Decide(request, failure));
     }
 
+    /// <inheritdoc cref="FailClosedRules.FindLocal"/>
+    public ThrottleRequest? FindLocal(in ThrottleRequest request) => _failClosed?.FindLocal(request);
+
     /// <summary>Refunds a request that this process has granted; null for any other.</summary>
     public async ValueTask<Decision?> TryRefundAsync(ThrottleRequest request, DateTimeOffset? at, CancellationToken cancellationToken)
     {
-        if (Limits is not { } limits || _failClosed?.FindLocal(request) is not { } named)
+        if (Limits is not { } limits || FindLocal(request) is not { } named)
         {
             return null;
         }

@@ -52,6 +52,9 @@ internal sealed class OutageLimits : IDisposable
     /// <summary>Whether this process has made a decision, or the one that it is a part of. A server counts locally, too.</summary>
     public bool HasMade(Decision decision) => decision.Rules is [var first, ..] && _answered.TryGetValue(first.Rule, out _);
 
+    /// <summary>Whether this is the instant of a recent grant of this process.</summary>
+    public bool HasGrantedAt(DateTimeOffset at) => _buckets.HasGrantedAt(at.UtcTicks);
+
     public void Dispose()
     {
         _buckets.Dispose();

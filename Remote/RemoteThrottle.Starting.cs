@@ -21,16 +21,31 @@ public sealed partial class RemoteThrottle
             ((IRemoteThrottle)throttle).CompareAsync(outline, cancellationToken);
 
         public ValueTask<StartDecision> StartAsync(Decision decision, CancellationToken cancellationToken = default) =>
-            StartAsync(CallOf(decision), _ => FailsOpen(decision), cancellationToken);
+            OwnSpacingOf(decision)?.StartAsync(decision, cancellationToken)
+            ?? StartAsync(CallOf(decision), _ => FailsOpen(decision), cancellationToken);
 
         public ValueTask<StartDecision> StartAsync(ThrottleRequest request, DateTimeOffset at, CancellationToken cancellationToken = default) =>
-            StartAsync(CallOf(request, at), failure => throttle._rules.Decide(request, failure).IsAllowed, cancellationToken);
+            OwnSpacingOf(request, at) is var (own, named)
+                ? own.StartAsync(named, at, cancellationToken)
+                : StartAsync(CallOf(request, at), failure => throttle._rules.Decide(request, failure).IsAllowed, cancellationToken);
 
         public ValueTask<bool> ReportStartedAsync(Decision decision, TimeSpan ago, CancellationToken cancellationToken = default) =>
-            ReportStartedAsync(CallOf(decision), ago, cancellationToken);
+            OwnSpacingOf(decision)?.ReportStartedAsync(decision, ago, cancellationToken)
+            ?? ReportStartedAsync(CallOf(decision), ago, cancellationToken);
 
         public ValueTask<bool> ReportStartedAsync(ThrottleRequest request, DateTimeOffset at, TimeSpan ago, CancellationToken cancellationToken = default) =>
-            ReportStartedAsync(CallOf(request, at), ago, cancellationToken);
+            OwnSpacingOf(request, at) is var (own, named)
+                ? own.ReportStartedAsync(named, at, ago, cancellationToken)
+                : ReportStartedAsync(CallOf(request, at), ago, cancellationToken);
+
+        /// <summary>Returns the spacing of this process if it has made the decision; otherwise null.</summary>
+        private ICallSpacing? OwnSpacingOf(Decision? decision) =>
+            decision is not null && throttle._rules.Limits is { } limits && limits.HasMade(decision) ? limits.Throttle.Spacing : null;
+
+        private (ICallSpacing Spacing, ThrottleRequest Named)? OwnSpacingOf(in ThrottleRequest request, DateTimeOffset at) =>
+            throttle._rules.Limits is { } limits && limits.HasGrantedAt(at) && throttle._rules.FindLocal(request) is { } named
+                ? (limits.Throttle.Spacing, named)
+                : null;
 
         private static Wire.StartRequest CallOf(Decision decision)
         {

@@ -26,7 +26,8 @@ internal static class CallOutcomes
     public static Failure? FailureOf(Decision refund) => FailureOf([.. refund.Rules.Select(rule => (rule.Rule, rule.Error))]);
 
     /// <summary>Whether to report that a refund has paid. Without an id, it is enough that a rule was asked.</summary>
-    public static bool IsReturnedWith(this Decision refund, string? id) => id is null ? refund.Rules.Count > 0 : refund.IsReturned;
+    public static bool IsReturnedWith(this Decision refund, string? id) =>
+        id is null && !refund.IsLocal ? refund.Rules.Count > 0 : refund.IsReturned;
 
     /// <summary>Returns a refund that is complete, and throws for any other.</summary>
     public static Decision OrThrow(this Decision refund) => FailureOf(refund) is { } failure ? throw new FailureException(failure) : refund;

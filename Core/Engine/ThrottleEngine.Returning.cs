@@ -146,7 +146,9 @@ public sealed partial class ThrottleEngine
         {
             var call = part.Call.Override is { Limit: BlockSpec } ? part.Call.ToBucket().By(part.Call.Caller) : part.Call;
             results.Add((call, refund.Value));
-            var level = refund.IsAnswered ? await _buckets.RunAsync(call, new PeekOp(0), cancellationToken).ConfigureAwait(false) : refund.Without<LimiterDecision>();
+            var peek = new PeekOp(0) { IsLocal = refund.Value.IsLocal };
+            var peeking = refund.IsAnswered ? _buckets.RunAsync(call, peek, cancellationToken) : new(refund.Without<LimiterDecision>());
+            var level = await peeking.ConfigureAwait(false);
             var shown = level.IsStale ? await ShowAsync(call.Rule.Id, call.Key, cancellationToken).ConfigureAwait(false) : (call, level);
             if (shown is var (present, answer))
             {

@@ -1,5 +1,6 @@
 using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Limiters;
+using Throttle.Core.Local;
 using Throttle.Core.Rules;
 
 namespace Throttle.Core.Engine;
@@ -52,11 +53,12 @@ public sealed partial class ThrottleEngine : ICallSpacing, IClockedThrottle
         foreach (var answered in decision.Rules)
         {
             // If the key attributes changed, the same key means another bucket.
-            if (answered is { Limiter.Grant.Permits: > 0, Rule.Limit.HasBuckets: true, IsLocal: false } or { PaidBy: not null }
+            if (answered is { Limiter.Grant.Permits: > 0, Rule.Limit.HasBuckets: true } or { PaidBy: not null }
                 && CallForGrant(answered.Rule.BucketsId, answered.Key) is { } call
                 && call.Rule.Key == answered.Rule.Key)
             {
                 var grant = answered.Limiter.Grant;
+                grant = answered.IsLocal ? grant with { ValidAt = LocalInstant.Marked(grant.ValidAt) } : grant;
                 granted.Add(new(call, grant, Math.Max(0, decision.At.UtcTicks - grant.ValidAt)));
             }
         }

@@ -20,10 +20,7 @@ internal sealed class FallbackBuckets(IBuckets real, IRules rules, TimeProvider 
     private const int PartsOfBucketMemory = 8;
 
     private readonly Lock _creating = new();
-    private readonly LocalGrants _grants = new();
-
-    // Real grants of requests that another rule has counted here. Their instant is marked, too.
-    private readonly LocalGrants _realGrants = new();
+    private readonly GrantRouter _grants = new(real);
     private volatile LocalBuckets? _local;
 
     (TimeSpan Longest, TimeProvider Time)? IBuckets.ShadowWait => real.ShadowWait;
@@ -77,12 +74,18 @@ internal sealed class FallbackBuckets(IBuckets real, IRules rules, TimeProvider 
             return new(Local.Run(call, op));
         }
 
-        if (op is RefundOp refund && FallsBack(call))
+        if (op is PeekOp { IsLocal: true } peek)
         {
-            return (ValueTask<Answer<TResult>>)(object)RefundAsync(call, refund, cancellationToken);
+            var level = Local.Run(call, peek);
+            return new(level.IsAnswered ? new((TResult)(object)(level.Value with { IsLocal = true })) : level.Without<TResult>());
         }
 
-        if (_local is { } local && FallsBack(call) && TryRunOnOwnGrant(local, call, op) is { } answer)
+        if (op is RefundOp refund && FallsBack(call))
+        {
+            return (ValueTask<Answer<TResult>>)(object)_grants.RefundAsync(_local, call, refund, cancellationToken);
+        }
+
+        if (_local is { } local && FallsBack(call) && _grants.TryRunOnOwnGrant(local, call, op) is { } answer)
         {
             return new(answer);
         }
@@ -91,6 +94,9 @@ internal sealed class FallbackBuckets(IBuckets real, IRules rules, TimeProvider 
             ? RunEitherAsync(call, op, cancellationToken)
             : real.RunAsync(call, op, cancellationToken);
     }
+
+    /// <inheritdoc cref="LocalGrants.HasAnyAt"/>
+    public bool HasGrantedAt(long told) => _grants.HasLocalAt(told);
 
     public void Dispose() => _local?.Dispose();
 
@@ -135,58 +141,13 @@ internal sealed class FallbackBuckets(IBuckets real, IRules rules, TimeProvider 
                 }
             }
 
-            NoteRealGrants(all, request);
-        }
-
-        return isFinal;
-    }
-
-    private void NoteRealGrants(BucketRequests all, Range request)
-    {
-        var places = all.PlacesOf(request);
-        if (_local is null || !places.Any(place => all.Answers[place].Value.IsLocal))
-        {
-            return;
-        }
-
-        foreach (var place in places.Where(place => FallsBack(all.Calls[place]) && !all.Answers[place].Value.IsLocal))
-        {
-            _realGrants.Add(all.Calls[place], all.Answers[place].Value.Grant);
-        }
-    }
-
-    /// <summary>Refunds the bucket that has paid. If that is the local one of another process, nothing comes back.</summary>
-    private async ValueTask<Answer<RefundResult>> RefundAsync(BucketCall call, RefundOp refund, CancellationToken cancellationToken)
-    {
-        var find = refund.Request == default ? null : new FindRequestOp(refund.Request, refund.Id);
-        if (_local is { } local)
-        {
-            var knowsId = find is not null && local.Run(call, find).Value.State is not null;
-            if ((knowsId ? refund : _grants.Find(call, refund)) is { } own)
+            if (_local is not null)
             {
-                return local.Run(call, own);
+                _grants.AddRealOfMixed(all, request);
             }
         }
 
-        if (!refund.IsDated || !LocalInstant.IsMarked(refund.Grant.ValidAt))
-        {
-            return await real.RunAsync(call, refund, cancellationToken).ConfigureAwait(false);
-        }
-
-        if (_realGrants.Find(call, refund) is { } ofRealGrant)
-        {
-            return await real.RunAsync(call, ofRealGrant, cancellationToken).ConfigureAwait(false);
-        }
-
-        var trace = find is null ? new(default(RequestTrace)) : await real.RunAsync(call, find, cancellationToken).ConfigureAwait(false);
-        if (!trace.IsAnswered)
-        {
-            return trace.Without<RefundResult>();
-        }
-
-        return trace.Value.State is null
-            ? new(new RefundResult(OnceOutcome.New, IsReturned: false))
-            : await real.RunAsync(call, refund, cancellationToken).ConfigureAwait(false);
+        return isFinal;
     }
 
     private async ValueTask<Answer<TResult>> RunEitherAsync<TResult>(
@@ -233,28 +194,7 @@ internal sealed class FallbackBuckets(IBuckets real, IRules rules, TimeProvider 
 
     private LimiterDecision Mark(in BucketCall call, in LimiterDecision local)
     {
-        _grants.Add(call, local.Grant);
+        _grants.AddLocal(call, local.Grant);
         return local with { IsLocal = true };
-    }
-
-    /// <summary>Runs an operation that names a lease, a hold or a request.</summary>
-    /// <returns>Null unless the bucket in this process has granted that, so that the real one must not be asked.</returns>
-    private static Answer<TResult>? TryRunOnOwnGrant<TResult>(LocalBuckets local, in BucketCall call, IBucketOp<TResult> op)
-    {
-        if (op is not (ReturnOp { IsOfLease: true } or RenewOp or SettleOp or WithdrawOp or ResetOp or ResetOnceOp))
-        {
-            return null;
-        }
-
-        // A reset is for both buckets.
-        var answer = local.Run(call, op);
-        var isKnown = answer.Value switch
-        {
-            ReturnResult returned => returned.IsReturned,
-            SettleAnswer settled => settled.Settlement is not null || settled.IsInWrongTerms,
-            long endOrPermits => endOrPermits > 0,
-            _ => false,
-        };
-        return isKnown ? answer : null;
     }
 }

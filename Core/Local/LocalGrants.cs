@@ -1,18 +1,18 @@
 using System.Runtime.CompilerServices;
-using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Engine;
 using Throttle.Core.Limiters;
 using Throttle.Core.Time;
 
 namespace Throttle.Core.Local;
 
-/// <summary>The latest grant of each recent second, by bucket, for refunds that name no request. Safe for concurrent use.</summary>
+/// <summary>The instants of recent grants, by bucket, for calls that name nothing else. Safe for concurrent use.</summary>
 internal sealed class LocalGrants
 {
     private const int MostKept = 50_000;
     private const int CharactersOfOne = 64;
 
-    private readonly RecentCache<(string Rule, string Key, long Second), StrongBox<long>> _latest = new(MostKept)
+    // The latest grant for each marked instant, and for each whole second. An entry without a rule stands for all buckets.
+    private readonly RecentCache<(string Rule, string Key, long Told), StrongBox<long>> _latest = new(MostKept)
     {
         PlacesOf = static grant => 1 + (grant.Key.Length / CharactersOfOne),
     };
@@ -21,32 +21,31 @@ internal sealed class LocalGrants
     {
         if (grant.Permits > 0)
         {
-            var second = LocalInstant.Marked(grant.ValidAt) / Ticks.PerSecond;
-            _latest.Add((call.Rule.BucketsId, call.Key, second), new()).Value = grant.ValidAt;
+            var marked = LocalInstant.Marked(grant.ValidAt);
+            _latest.Add((call.Rule.BucketsId, call.Key, marked), new()).Value = grant.ValidAt;
+            _latest.Add((call.Rule.BucketsId, call.Key, SecondOf(marked)), new()).Value = grant.ValidAt;
+            _latest.Add(("", "", marked), new());
         }
     }
 
-    /// <summary>Returns a refund with the exact instant of its grant, as far as that is known; null if it means none of these.</summary>
-    public RefundOp? Find(in BucketCall call, RefundOp refund)
+    /// <summary>Whether any bucket has told a caller this instant.</summary>
+    public bool HasAnyAt(long told) => _latest.Find(("", "", told)) is not null;
+
+    /// <summary>Returns a caller's grant with its exact instant, as far as that is known; null if it is none of these.</summary>
+    public Grant? Find(in BucketCall call, in Grant grant)
     {
-        var named = refund.Grant.ValidAt;
-        var latest = LatestOf(call, named);
-        if (!refund.IsDated)
+        var named = grant.ValidAt;
+        var isMarked = LocalInstant.IsMarked(named);
+        var told = LocalInstant.Marked(named - (named % TimeSpan.TicksPerMillisecond));
+        if (isMarked && _latest.Find((call.Rule.BucketsId, call.Key, told))?.Value is { } exact)
         {
-            return (latest ?? LatestOf(call, named - Ticks.PerSecond)) is null ? null : refund;
+            return grant with { ValidAt = exact };
         }
 
-        // A caller may have dropped decimals, and the mark with them.
-        var mayBeLocal = LocalInstant.IsMarked(named) || named % TimeSpan.TicksPerMillisecond == 0;
-        if (latest is not { } instant || !mayBeLocal)
-        {
-            return null;
-        }
-
-        var isOfLatest = Math.Abs(named - instant) <= TimeSpan.TicksPerMillisecond;
-        return isOfLatest ? refund with { Grant = refund.Grant with { ValidAt = instant } } : refund;
+        // Another rule of the request may have granted a later instant. Or the caller has dropped decimals, and the mark with them.
+        var mayBeLocal = isMarked || named % TimeSpan.TicksPerMillisecond == 0;
+        return mayBeLocal && _latest.Find((call.Rule.BucketsId, call.Key, SecondOf(named))) is not null ? grant : null;
     }
 
-    private long? LatestOf(in BucketCall call, long instant) =>
-        _latest.Find((call.Rule.BucketsId, call.Key, instant / Ticks.PerSecond))?.Value;
+    private static long SecondOf(long instant) => instant - (instant % Ticks.PerSecond);
 }

@@ -9,6 +9,9 @@ namespace Throttle.Core.Buckets.Ops;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PeekOp(long Permits, long MaxWaitTicks = 0) : IBucketOp<LimiterDecision>
 {
+    /// <summary>Whether it asks the count of <see cref="Rules.OnError.Local"/>. Such an operation never leaves its process.</summary>
+    internal bool IsLocal { get; init; }
+
     /// <inheritdoc/>
     public bool IsRepeatable => true;
 

@@ -9,6 +9,9 @@ internal readonly record struct RefundResult(OnceOutcome Outcome, bool IsReturne
     /// <summary>Whether the refund gave permits back when it first ran; null if the bucket has no receipt of it.</summary>
     public bool? WasReturned { get; init; }
 
+    /// <summary>Whether the grant was <see cref="Limiters.LimiterDecision.IsLocal"/>, so that the real bucket was not asked.</summary>
+    public bool IsLocal { get; init; }
+
     /// <summary>Whether the permits came back, now or before. Format 3 does not tell that of a repeat.</summary>
     public bool HasPaid => IsReturned || (WasReturned ?? Outcome == OnceOutcome.Repeated);
 

@@ -81,21 +81,23 @@ public sealed class FallbackBucketsTests : IDisposable
     [InlineData("decision")]
     [InlineData("decision with an id")]
     [InlineData("instant")]
+    [InlineData("attributes alone")]
     [InlineData("id")]
     [InlineData("hold")]
     public async Task LocalPermits_ReturnedAfterTheOutage_GoToTheLocalBucket(string way)
     {
         await _throttle.AcquireAsync(Ann with { Cost = 3 });
         _time.Advance(TimeSpan.FromSeconds(2));
-        var request = way is "decision" or "instant" ? Ann : Ann with { Id = new("one") };
+        var request = way is "decision" or "instant" or "attributes alone" ? Ann : Ann with { Id = new("one") };
         _link.IsCut = true;
         var granted = await _throttle.AcquireAsync(request);
         _link.IsCut = false;
+        _time.Advance(TimeSpan.FromSeconds(5));
 
         var isReturned = way switch
         {
             "instant" => (await _throttle.ReturnAsync(request, granted.At)).IsReturned,
-            "id" => (await _throttle.ReturnAsync(request)).IsReturned,
+            "id" or "attributes alone" => (await _throttle.ReturnAsync(request)).IsReturned,
             "hold" => (await _throttle.SettleAsync(granted.Hold!, 0))[0].Settlement is { Charged: 0 },
             _ => await _throttle.ReturnAsync(granted),
         };
@@ -178,6 +180,39 @@ public sealed class FallbackBucketsTests : IDisposable
 
         var levels = (await _real.PeekAsync(Ann with { Cost = 0 })).Rules.Select(rule => rule.Limiter.Remaining);
         Assert.Equal([0, 3], levels);
+    }
+
+    [Fact]
+    public async Task LocalPermits_RefundedInTheOutage_NeedNoRealBucket()
+    {
+        _link.IsCut = true;
+        await _throttle.AcquireAsync(Ann);
+        var granted = await _throttle.AcquireAsync(Ann);
+
+        var refunded = await _throttle.ReturnAsync(Ann, granted.At);
+
+        Assert.True(refunded is { IsReturned: true, IsLocal: true, Error: null, Remaining: 2 });
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task SpacedCalls_GrantedLocally_StartInTurn(bool keepsDecision)
+    {
+        _rules.Replace([Login with { Limit = new SpacingSpec(TimeSpan.FromMilliseconds(100).Ticks, Reservations: 3) }]);
+        _time.Advance(TimeSpan.FromTicks(12_345));
+        _link.IsCut = true;
+        var call = Ann with { MaxWait = TimeSpan.FromSeconds(1) };
+        Decision[] granted = [await _throttle.ReserveAsync(call), await _throttle.ReserveAsync(call), await _throttle.ReserveAsync(call)];
+
+        var outcomes = new List<PermitOutcome>();
+        foreach (var decision in granted)
+        {
+            var start = keepsDecision ? await _throttle.StartAsync(decision) : await _throttle.StartAsync(call, decision.At);
+            outcomes.Add(start.Outcome);
+        }
+
+        Assert.Equal([PermitOutcome.Started, PermitOutcome.Wait, PermitOutcome.Wait], outcomes);
     }
 
     [Fact]
