@@ -18,7 +18,7 @@ namespace Throttle.Server.Remote;
 /// <summary>
 /// Tells the client of one stream which rules have <c>on-error: deny</c> or <c>local</c>, so that it can apply them in an outage.
 /// The patterns of conditions may be secrets, so only a caller that may read all rules gets them. Others get the names
-/// of the attributes that the conditions test, and the paths from which a local count takes a name in braces.
+/// of the attributes that the conditions test, and the paths, routes and methods that a local count needs: they serve these themselves.
 /// </summary>
 internal sealed class FailClosedFeed(IRules rules, HttpContext context)
 {
@@ -65,8 +65,7 @@ internal sealed class FailClosedFeed(IRules rules, HttpContext context)
     private static Wire.FailClosedRule OutlineOf(Rule rule, IEnumerable<Rule> exceptions)
     {
         var isLocal = rule.OnError == OnError.Local;
-        var counted = RuleNames.ReadBy(rule with { Match = [] }).ToList();
-        var shown = rule.Match.Where(condition => isLocal && RuleView.ParametersOf([condition]).Any(counted.Contains)).ToList();
+        var shown = rule.Match.Where(condition => isLocal && NamesEndpoints(condition)).ToList();
         var hidden = rule with { Match = [.. rule.Match.Except(shown)] };
         var deciding = exceptions.Prepend(hidden).SelectMany(DecidingAttributes).ToList();
 
@@ -81,6 +80,9 @@ internal sealed class FailClosedFeed(IRules rules, HttpContext context)
             Attributes = { deciding.Union(paths.Select(condition => condition.Attribute), StringComparer.Ordinal) },
         };
     }
+
+    private static bool NamesEndpoints(Condition condition) => condition.Kind == ConditionKind.Matches
+        && (Spelling.IsPath(condition.Attribute) || Spelling.IsRoute(condition.Attribute) || Spelling.IsMethod(condition.Attribute));
 
     /// <summary>Returns the attributes whose values decide whether a rule limits a request. Those that it only needs to find or to miss are left out.</summary>
     private static IEnumerable<string> DecidingAttributes(Rule rule) => rule.Match

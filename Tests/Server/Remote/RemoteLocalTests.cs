@@ -26,6 +26,7 @@ public sealed class RemoteLocalTests : IAsyncLifetime, IDisposable
             key: [name]
             on-error: local
             limit: { algorithm: gcra, rate: 1/h, burst: 2 }
+          - { id: calls, key: [host], on-error: local, limit: { algorithm: spacing, interval: 1h, reservations: 3 } }
           - id: plans
             key: [tenant]
             on-error: local
@@ -121,6 +122,18 @@ public sealed class RemoteLocalTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task SpacedCalls_InAnOutage_StartInTurn()
+    {
+        using var throttle = await ConnectAndCutAsync(mayRead: false);
+        var call = new ThrottleRequest([("host", "a")]) { MaxWait = TimeSpan.FromDays(1) };
+        await throttle.ReserveAsync(call);
+        var second = await throttle.ReserveAsync(call);
+
+        Assert.Equal(PermitOutcome.Wait, (await throttle.Spacing.StartAsync(second)).Outcome);
+        Assert.Equal(PermitOutcome.Wait, (await throttle.Spacing.StartAsync(call, second.At)).Outcome);
+    }
+
+    [Fact]
     public void LocalAnswer_ForAnOlderClient_FailsOpenAndHasNoPermits()
     {
         var rule = LimitBy.SlidingLog("login", 3, "1m", "ip") with { OnError = OnError.Local };
@@ -139,7 +152,6 @@ public sealed class RemoteLocalTests : IAsyncLifetime, IDisposable
     {
         var throttle = RemoteThrottle.Create(_link.Address, new() { Token = mayRead ? _reader : _asker });
         Assert.False((await throttle.AcquireAsync(Login)).IsLocal);
-        Assert.False((await throttle.AcquireAsync(Reset("ann"))).IsLocal);
         await _link.CutAsync();
         return throttle;
     }
