@@ -1,5 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
+using Orleans.Configuration;
 using Orleans.Placement;
 using Orleans.Runtime.Placement;
 using Throttle.Grains;
@@ -48,7 +50,7 @@ internal sealed class Silo : Node, IGrainContextAccessor, IPlacementContext
     /// <summary>The keys of the grains that were ever activated here, or were sent here by a move.</summary>
     public HashSet<string> Received { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>The instants at which silos first saw this one as dead.</summary>
+    /// <summary>The instants at which silos first saw this one as dead, or had waited for its heartbeat.</summary>
     public List<long> DeathsNoticedAt { get; } = [];
 
     SiloAddress IPlacementContext.LocalSilo => Address;
@@ -81,6 +83,7 @@ internal sealed class Silo : Node, IGrainContextAccessor, IPlacementContext
             return;
         }
 
+        NoteDeathsOfFirstStart();
         _isReady = !IsStopping;
         Collect();
     }
@@ -313,4 +316,20 @@ internal sealed class Silo : Node, IGrainContextAccessor, IPlacementContext
 
         Collect();
     });
+
+    /// <summary>Without a witness, a death counts from the end of the wait for the next heartbeat, which is a part of the start.</summary>
+    private void NoteDeathsOfFirstStart()
+    {
+        if (Cluster.Alive.Any(silo => silo.IsReady))
+        {
+            return;
+        }
+
+        var options = Services.GetRequiredService<IOptions<ClusterMembershipOptions>>().Value;
+        var since = Cluster.Timeline.Now - options.IAmAliveTablePublishTimeout.Ticks;
+        foreach (var loss in Cluster.Losses.Concat(Cluster.Stops).Where(loss => loss.At >= since))
+        {
+            loss.Silo.DeathsNoticedAt.Add(Cluster.Timeline.Now);
+        }
+    }
 }
