@@ -2,7 +2,6 @@ using System.Runtime.CompilerServices;
 using Throttle.Core.Buckets;
 using Throttle.Core.Failures;
 using Throttle.Core.Limiters;
-using Throttle.Core.Local;
 using Throttle.Core.Rules;
 using Throttle.Core.Time;
 

@@ -1,6 +1,5 @@
 using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Limiters;
-using Throttle.Core.Local;
 using Throttle.Core.Rules;
 
 namespace Throttle.Core.Engine;

@@ -1,7 +1,6 @@
 using Throttle.Core;
 using Throttle.Core.Failures;
 using Throttle.Core.Limiters;
-using Throttle.Core.Local;
 using Throttle.Core.Rules;
 using Throttle.Server.Audit;
 

@@ -1,7 +1,7 @@
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
 
-namespace Throttle.Core.Local;
+namespace Throttle.Core;
 
 /// <summary>
 /// Marks the instant of an answer that a process has counted itself: it lies one microsecond after a whole millisecond. A refund names
