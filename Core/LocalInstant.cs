@@ -24,7 +24,7 @@ internal static class LocalInstant
         return marked >= instant ? marked : marked + Step;
     }
 
-    /// <summary>Returns the instant that an allowed answer tells its caller. That of a real bucket never looks marked.</summary>
+    /// <summary>Returns the instant that an allowed answer tells its caller. A real one that looks marked is moved a little.</summary>
     /// <param name="instant">The instant of the grant.</param>
     /// <param name="isLocal">Whether the process has counted it.</param>
     /// <param name="rules">The answers of its rules.</param>
@@ -35,7 +35,7 @@ internal static class LocalInstant
             return Marked(instant);
         }
 
-        // A spaced call is found by its exact instant.
+        // A spaced call is found by its exact instant, so that must not move.
         var misleads = IsMarked(instant)
             && rules.Any(answer => answer.Rule.OnError == OnError.Local)
             && !rules.Any(answer => answer.Rule.Limit is SpacingSpec);

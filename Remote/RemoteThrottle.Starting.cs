@@ -24,28 +24,37 @@ public sealed partial class RemoteThrottle
             OwnSpacingOf(decision)?.StartAsync(decision, cancellationToken)
             ?? StartAsync(CallOf(decision), _ => FailsOpen(decision), cancellationToken);
 
-        public ValueTask<StartDecision> StartAsync(ThrottleRequest request, DateTimeOffset at, CancellationToken cancellationToken = default) =>
-            OwnSpacingOf(request, at) is var (own, named)
-                ? own.StartAsync(named, at, cancellationToken)
-                : StartAsync(CallOf(request, at), failure => throttle._rules.Decide(request, failure).IsAllowed, cancellationToken);
+        public ValueTask<StartDecision> StartAsync(ThrottleRequest request, DateTimeOffset at, CancellationToken cancellationToken = default)
+        {
+            if (FindOwn(request, at) is { } named)
+            {
+                return throttle._rules.Limits!.Throttle.Spacing.StartAsync(named, at, cancellationToken);
+            }
+
+            return StartAsync(CallOf(request, at), failure => throttle._rules.Decide(request, failure).IsAllowed, cancellationToken);
+        }
 
         public ValueTask<bool> ReportStartedAsync(Decision decision, TimeSpan ago, CancellationToken cancellationToken = default) =>
             OwnSpacingOf(decision)?.ReportStartedAsync(decision, ago, cancellationToken)
             ?? ReportStartedAsync(CallOf(decision), ago, cancellationToken);
 
-        public ValueTask<bool> ReportStartedAsync(ThrottleRequest request, DateTimeOffset at, TimeSpan ago, CancellationToken cancellationToken = default) =>
-            OwnSpacingOf(request, at) is var (own, named)
-                ? own.ReportStartedAsync(named, at, ago, cancellationToken)
-                : ReportStartedAsync(CallOf(request, at), ago, cancellationToken);
+        public ValueTask<bool> ReportStartedAsync(ThrottleRequest request, DateTimeOffset at, TimeSpan ago, CancellationToken cancellationToken = default)
+        {
+            if (FindOwn(request, at) is { } named)
+            {
+                return throttle._rules.Limits!.Throttle.Spacing.ReportStartedAsync(named, at, ago, cancellationToken);
+            }
+
+            return ReportStartedAsync(CallOf(request, at), ago, cancellationToken);
+        }
 
         /// <summary>Returns the spacing of this process if it has made the decision; otherwise null.</summary>
         private ICallSpacing? OwnSpacingOf(Decision? decision) =>
             decision is not null && throttle._rules.Limits is { } limits && limits.HasMade(decision) ? limits.Throttle.Spacing : null;
 
-        private (ICallSpacing Spacing, ThrottleRequest Named)? OwnSpacingOf(in ThrottleRequest request, DateTimeOffset at) =>
-            throttle._rules.Limits is { } limits && limits.HasGrantedAt(at) && throttle._rules.FindLocal(request) is { } named
-                ? (limits.Throttle.Spacing, named)
-                : null;
+        /// <summary>Returns the request with its local rules if this process has granted it; otherwise null.</summary>
+        private ThrottleRequest? FindOwn(in ThrottleRequest request, DateTimeOffset at) =>
+            throttle._rules.Limits?.HasGrantedAt(at) == true ? throttle._rules.FindLocal(request) : null;
 
         private static Wire.StartRequest CallOf(Decision decision)
         {

@@ -33,7 +33,7 @@ internal static class RedisRights
         return [.. commands.Where((_, i) => tries[i].Exception?.InnerException is { } e && RedisErrors.IsForbidden(e))];
     }
 
-    /// <summary>Returns the missing rights that the client would not report. It uses database 0 without SELECT.</summary>
+    /// <summary>Returns the missing rights that the client would not report. Without SELECT, it silently uses database 0.</summary>
     public static async Task<string[]> FindUnreportedAsync(IDatabase database, string unusedKey)
     {
         string[] commands = database.Database == 0 ? ["SCRIPT", "EVALSHA"] : ["SCRIPT", "EVALSHA", "SELECT"];

@@ -18,7 +18,7 @@ namespace Throttle.Server.Remote;
 /// <summary>
 /// Tells the client of one stream which rules have <c>on-error: deny</c> or <c>local</c>, so that it can apply them in an outage.
 /// The patterns of conditions may be secrets, so only a caller that may read all rules gets them. Others get the names
-/// of the attributes that the conditions test, and the paths, routes and methods that a local count needs: they serve these themselves.
+/// of the attributes that the conditions test, and the paths, routes and methods of rules with <c>local</c>.
 /// </summary>
 internal sealed class FailClosedFeed(IRules rules, HttpContext context)
 {
@@ -58,7 +58,8 @@ internal sealed class FailClosedFeed(IRules rules, HttpContext context)
     private static Wire.FailClosedRules OutlineOf(RuleSet set)
     {
         var exceptions = set.Rules.SelectMany(rule => rule.InsteadOf, (rule, id) => (rule, id)).ToLookup(pair => pair.id, pair => pair.rule, StringComparer.Ordinal);
-        var outlines = set.Rules.Where(AppliesInOutage).Select(set.AsMatched).ToLookup(rule => rule.OnError, rule => OutlineOf(rule, exceptions[rule.Id]));
+        var applying = set.Rules.Where(AppliesInOutage).Select(set.AsMatched);
+        var outlines = applying.ToLookup(rule => rule.OnError, rule => OutlineOf(rule, exceptions[rule.Id]));
         return Tagged(set, isWhole: false, outlines[OnError.Deny], outlines[OnError.Local]);
     }
 
