@@ -87,8 +87,7 @@ public sealed partial class Decision
     /// <summary>
     /// The instant from which an allowed request may proceed; needed to return its permits later. When refused, the current time.
     /// </summary>
-    public DateTimeOffset At =>
-        Ticks.ToInstant(IsAllowed && (IsLocal || LocalInstant.IsMarked(_at)) ? LocalInstant.Told(_at, IsLocal, Rules) : _at);
+    public DateTimeOffset At => Ticks.ToInstant(IsAtMoved ? LocalInstant.Told(_at, IsLocal, Rules) : _at);
 
     /// <summary>The decisive rule, or null when no enforced rule matched.</summary>
     public Rule? Rule { get; }
@@ -179,6 +178,13 @@ public sealed partial class Decision
 
     /// <summary>One entry for each matching rule, shadow rules included, in the order of the rules; empty when none matched.</summary>
     public IReadOnlyList<RuleDecision> Rules => _all ?? (Rule is null ? [] : [Single]);
+
+    /// <summary>Whether <see cref="At"/> is not the exact instant of the grant.</summary>
+    private bool IsAtMoved => IsAllowed && MayCountLocally && (IsLocal || InstantMarks.LooksMarked(_at));
+
+    private bool MayCountLocally => _all is null
+        ? Rule?.OnError == OnError.Local
+        : Array.Exists(_all, static rule => rule.Rule.OnError == OnError.Local);
 
     /// <summary>
     /// The id of the rule that has paid by <see cref="Rule.Overflow"/>; null if no rule has overflowed. If several have, this is the first

@@ -1,44 +1,57 @@
-using Throttle.Core.Limiters;
+using System.Buffers.Binary;
+using System.Security.Cryptography;
+using System.Text;
 using Throttle.Core.Rules;
+using Throttle.Core.Time;
 
 namespace Throttle.Core;
 
 /// <summary>
-/// Marks the instant of an answer that a process has counted itself: it lies one microsecond after a whole millisecond. A refund names
-/// that instant, so every server can tell that the real bucket has not paid.
+/// Marks the instant of an answer that a process has counted itself. A refund names that instant, so every server can tell which real
+/// buckets have not paid.
 /// </summary>
+/// <remarks>
+/// The first of the <see cref="InstantMarks"/> covers every rule. Each other one covers half of all rules, by a hash of their ids. So a
+/// mark keeps its meaning when other rules change, and when a refund names only one rule.
+/// </remarks>
 internal static class LocalInstant
 {
-    private const long Step = TimeSpan.TicksPerMillisecond;
-    private const long Mark = TimeSpan.TicksPerMicrosecond;
-
-    // Callers keep the instant in a double, which is this exact.
-    private const long Tolerance = 2;
-
-    public static bool IsMarked(long instant) => Math.Abs((instant % Step) - Mark) <= Tolerance;
-
-    /// <summary>Returns the first marked instant from this one on.</summary>
-    public static long Marked(long instant)
-    {
-        var marked = instant - (instant % Step) + Mark;
-        return marked >= instant ? marked : marked + Step;
-    }
+    /// <summary>Whether an instant says that the real bucket of a rule has not paid.</summary>
+    public static bool Covers(long told, Rule rule) => InstantMarks.MarkOf(told) is { } mark && Has(MarksOf(rule), mark);
 
     /// <summary>Returns the instant that an allowed answer tells its caller. A real one that looks marked is moved a little.</summary>
     /// <param name="instant">The instant of the grant.</param>
     /// <param name="isLocal">Whether the process has counted it.</param>
-    /// <param name="rules">The answers of its rules.</param>
-    public static long Told(long instant, bool isLocal, IEnumerable<RuleDecision> rules)
+    /// <param name="answers">The answers of its rules.</param>
+    public static long Told(long instant, bool isLocal, IEnumerable<RuleDecision> answers)
     {
-        if (isLocal)
+        var mayBeLocal = answers.Where(answer => answer.Rule.OnError == OnError.Local);
+        if (!isLocal)
         {
-            return Marked(instant);
+            return mayBeLocal.Any() ? InstantMarks.Unmarked(instant) : instant;
         }
 
-        // A spaced call is found by its exact instant, so that must not move.
-        var misleads = IsMarked(instant)
-            && rules.Any(answer => answer.Rule.OnError == OnError.Local)
-            && !rules.Any(answer => answer.Rule.Limit is SpacingSpec);
-        return misleads ? instant + (2 * Tolerance) + 1 : instant;
+        var paid = mayBeLocal.ToLookup(answer => answer is { IsLocal: false, Error: null }, answer => answer.Rule);
+        var mark = paid.Contains(true) ? ChooseMark(covered: paid[false], spared: paid[true]) : 0;
+        return InstantMarks.Marked(instant, mark);
     }
+
+    /// <summary>Returns a mark that covers some rules, and as few of the others as possible.</summary>
+    private static int ChooseMark(IEnumerable<Rule> covered, IEnumerable<Rule> spared)
+    {
+        var candidates = covered.Aggregate(ulong.MaxValue, (marks, rule) => marks & MarksOf(rule));
+        var ofSpared = spared.Select(MarksOf).ToList();
+        return Enumerable.Range(0, InstantMarks.Count)
+            .Where(mark => Has(candidates, mark))
+            .MinBy(mark => ofSpared.Count(marks => Has(marks, mark)));
+    }
+
+    /// <summary>Returns a bit for each mark that covers a rule.</summary>
+    private static ulong MarksOf(Rule rule)
+    {
+        var hash = SHA256.HashData(Encoding.UTF8.GetBytes(rule.BucketsId));
+        return BinaryPrimitives.ReadUInt64LittleEndian(hash) | 1;
+    }
+
+    private static bool Has(ulong marks, int mark) => (marks & (1UL << mark)) != 0;
 }

@@ -57,7 +57,11 @@ public sealed partial class ThrottleEngine : ICallSpacing, IClockedThrottle
                 && call.Rule.Key == answered.Rule.Key)
             {
                 var grant = answered.Limiter.Grant;
-                grant = answered.IsLocal ? grant with { ValidAt = LocalInstant.Marked(grant.ValidAt) } : grant;
+                if (answered.Rule.OnError == OnError.Local)
+                {
+                    grant = grant with { ValidAt = LocalInstant.Told(grant.ValidAt, answered.IsLocal, [answered]) };
+                }
+
                 granted.Add(new(call, grant, Math.Max(0, decision.At.UtcTicks - grant.ValidAt)));
             }
         }

@@ -140,11 +140,6 @@ internal sealed class FallbackBuckets(IBuckets real, IRules rules, TimeProvider 
                     isFinal = false;
                 }
             }
-
-            if (_local is not null)
-            {
-                _grants.AddRealOfMixed(all, request);
-            }
         }
 
         return isFinal;

@@ -11,7 +11,7 @@ internal sealed class LocalGrants
     private const int MostKept = 50_000;
     private const int CharactersOfOne = 64;
 
-    // The latest grant for each marked instant, and for each whole second. An entry without a rule stands for all buckets.
+    // The latest grant for each instant with the first mark, and for each whole second. An entry without a rule stands for all buckets.
     private readonly RecentCache<(string Rule, string Key, long Told), StrongBox<long>> _latest = new(MostKept)
     {
         PlacesOf = static grant => 1 + (grant.Key.Length / CharactersOfOne),
@@ -21,7 +21,7 @@ internal sealed class LocalGrants
     {
         if (grant.Permits > 0)
         {
-            var marked = LocalInstant.Marked(grant.ValidAt);
+            var marked = InstantMarks.Marked(grant.ValidAt, mark: 0);
             _latest.Add((call.Rule.BucketsId, call.Key, marked), new()).Value = grant.ValidAt;
             _latest.Add((call.Rule.BucketsId, call.Key, SecondOf(marked)), new()).Value = grant.ValidAt;
             _latest.Add(("", "", marked), new());
@@ -35,8 +35,8 @@ internal sealed class LocalGrants
     public Grant? Find(in BucketCall call, in Grant grant)
     {
         var named = grant.ValidAt;
-        var isMarked = LocalInstant.IsMarked(named);
-        var told = LocalInstant.Marked(named - (named % TimeSpan.TicksPerMillisecond));
+        var isMarked = LocalInstant.Covers(named, call.Rule);
+        var told = InstantMarks.Marked(named - (named % TimeSpan.TicksPerMillisecond), mark: 0);
         if (isMarked && _latest.Find((call.Rule.BucketsId, call.Key, told))?.Value is { } exact)
         {
             return grant with { ValidAt = exact };

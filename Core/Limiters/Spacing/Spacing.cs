@@ -146,7 +146,7 @@ internal sealed class Spacing : ISpacedLimiter<SpacingState>
         }
 
         Pass(ref state, now);
-        var told = grant.ValidAt;
+        var told = FindTold(state, grant.ValidAt);
         var place = state.Slots.FindIndex(s => s.Told == told);
         if (place >= 0)
         {
@@ -180,7 +180,7 @@ internal sealed class Spacing : ISpacedLimiter<SpacingState>
     public StartAnswer Start(ref SpacingState state, in Grant grant, long lagTicks, long now)
     {
         Pass(ref state, now);
-        var told = grant.ValidAt;
+        var told = FindTold(state, grant.ValidAt);
         var isAgain = told == state.Started;
         var place = state.Slots.FindIndex(s => s.Told == told);
         var free = After(isAgain ? state.StartedBefore : state.StartedBy);
@@ -208,7 +208,7 @@ internal sealed class Spacing : ISpacedLimiter<SpacingState>
     public bool ReportStarted(ref SpacingState state, in Grant grant, long ranAt, long now)
     {
         Pass(ref state, now);
-        if (grant.ValidAt != state.Started || state.StartedAt == SpacingState.None)
+        if (FindTold(state, grant.ValidAt) != state.Started || state.StartedAt == SpacingState.None)
         {
             return false;
         }
@@ -323,6 +323,24 @@ internal sealed class Spacing : ISpacedLimiter<SpacingState>
         {
             state.Slots[i] = state.Slots[i] with { Told = reader.Long(0, state.Slots[i].At) };
         }
+    }
+
+    /// <summary>Returns the granted instant that a caller means. Its answer may have moved that a little, for a mark.</summary>
+    private long FindTold(in SpacingState state, long named)
+    {
+        if (!InstantMarks.MayBeMoved(named))
+        {
+            return named;
+        }
+
+        var known = new List<long> { state.Started, state.LastTold };
+        for (var i = 0; i < state.Slots.Count; i++)
+        {
+            known.Add(state.Slots[i].Told);
+        }
+
+        var meant = known.Where(told => named - told < _intervalTicks && InstantMarks.MayStandFor(named, told));
+        return known.Contains(named) ? named : meant.FirstOrDefault(named);
     }
 
     private static void Run(ref SpacingState state, SpacingSlot slot) =>

@@ -164,22 +164,88 @@ public sealed class FallbackBucketsTests : IDisposable
     }
 
     [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public async Task Request_CountedLocallyByOneRule_IsRefundedToTheRealBucketsOfTheOthers(bool hasId, bool isElsewhere)
+    {
+        using var buckets = new FallbackBuckets(_real.Buckets, _rules, _time);
+        var refunding = isElsewhere ? new ThrottleEngine(_rules, buckets, new(_time), _instruments) : _throttle;
+        for (var round = 0; round < 20; round++)
+        {
+            _rules.Replace([Login with { Id = $"a{round}" }, Login, Login with { Id = $"b{round}" }]);
+            var user = new ThrottleRequest([("user", $"{round}")], 3);
+            var request = user with { Id = hasId ? new("one") : null };
+            await _real.AcquireAsync(user with { Rule = "login" });
+            _link.IsCut = true;
+            var granted = await _throttle.AcquireAsync(request);
+            _link.IsCut = false;
+            _time.Advance(TimeSpan.FromTicks(12_345_678));
+
+            await refunding.ReturnAsync(request, granted.At);
+
+            var levels = (await _real.PeekAsync(user with { Cost = 0 })).Rules.Select(rule => rule.Limiter.Remaining);
+            Assert.Equal([3, 0, 3], levels);
+        }
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(TimeSpan.TicksPerMicrosecond)]
+    public async Task RealPermits_GrantedAtAnyTickOfAMillisecond_AreRefunded(long precision)
+    {
+        _rules.Replace([LimitBy.FixedWindow("login", 1, "1d", "user") with { OnError = OnError.Local }]);
+        for (var tick = 0; tick < TimeSpan.TicksPerMillisecond; tick++)
+        {
+            var granted = await _throttle.AcquireAsync(Ann);
+            _time.Advance(TimeSpan.FromTicks(1));
+
+            var refunded = await _throttle.ReturnAsync(Ann, granted.At.AddTicks(-(granted.At.UtcTicks % precision)));
+
+            Assert.True(granted.IsAllowed && refunded is { IsReturned: true, IsLocal: false }, $"tick {tick}");
+        }
+    }
+
+    [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Request_CountedLocallyByOneRule_IsRefundedToTheRealBucketOfTheOther(bool hasId)
+    public async Task SpacedCall_GrantedReallyAtAnyTick_IsRefundedAndStarted(bool isOtherLocal)
     {
-        _rules.Replace([Login, Login with { Id = "other" }]);
-        var request = Ann with { Cost = 3, Id = hasId ? new("one") : null };
-        await _real.AcquireAsync(request with { Rule = "login", Id = null });
-        _link.IsCut = true;
-        var granted = await _throttle.AcquireAsync(request);
-        _link.IsCut = false;
-        _time.Advance(TimeSpan.FromSeconds(2));
+        var spaced = Login with { Id = "spaced", Limit = new SpacingSpec(TimeSpan.FromMilliseconds(100).Ticks, Reservations: 3) };
+        _rules.Replace([Login, spaced]);
+        _link.IsCut = isOtherLocal;
+        for (var tick = 0; tick < 700; tick++)
+        {
+            var call = new ThrottleRequest([("user", $"{tick}")]);
+            var first = await _throttle.AcquireAsync(call);
+            _time.Advance(TimeSpan.FromMilliseconds(2));
+            await _throttle.ReturnAsync(call, first.At);
+            var second = await _throttle.AcquireAsync(call);
+            _time.Advance(TimeSpan.FromTicks((2 * TimeSpan.TicksPerMillisecond) + 1));
 
-        await _throttle.ReturnAsync(request, granted.At);
+            Assert.True(second.IsAllowed, $"tick {tick}");
+            Assert.Equal(PermitOutcome.Started, (await _throttle.StartAsync(second)).Outcome);
+            Assert.True(await _throttle.ReportStartedAsync(call, second.At, TimeSpan.Zero), $"tick {tick}");
+        }
+    }
 
-        var levels = (await _real.PeekAsync(Ann with { Cost = 0 })).Rules.Select(rule => rule.Limiter.Remaining);
-        Assert.Equal([0, 3], levels);
+    [Fact]
+    public async Task LocalPermits_RefundedElsewhereWithoutTheirInstant_StayWithinBothLimits()
+    {
+        using var buckets = new FallbackBuckets(_real.Buckets, _rules, _time);
+        var other = new ThrottleEngine(_rules, buckets, new(_time), _instruments);
+        var kept = 0;
+
+        for (var call = 0; call < 60; call++)
+        {
+            _link.IsCut = call % 2 == 0;
+            var isAllowed = (await _throttle.AcquireAsync(Ann)).IsAllowed;
+            var isRefunded = isAllowed && _link.IsCut && (await other.ReturnAsync(Ann)).IsReturned;
+            kept += isAllowed && !isRefunded ? 1 : 0;
+        }
+
+        Assert.Equal(6, kept);
     }
 
     [Fact]

@@ -1,0 +1,47 @@
+namespace Throttle.Core.Time;
+
+/// <summary>
+/// Lets an instant carry one of 64 marks: the mark 0 lies one microsecond after a whole millisecond, the mark 1 two, and so on. A mark
+/// survives in a double, and in a format with microseconds.
+/// </summary>
+internal static class InstantMarks
+{
+    public const int Count = 64;
+
+    private const long Step = TimeSpan.TicksPerMillisecond;
+    private const long Unit = TimeSpan.TicksPerMicrosecond;
+    private const long UnmarkedOffset = (Count + 2) * Unit;
+
+    /// <summary>Returns the mark of an instant; null if it has none.</summary>
+    public static int? MarkOf(long instant)
+    {
+        var microseconds = ((instant % Step) + (Unit / 2)) / Unit;
+        return microseconds is >= 1 and <= Count ? (int)microseconds - 1 : null;
+    }
+
+    /// <summary>Returns an instant with the mark, less than 1.1 ms later.</summary>
+    public static long Marked(long instant, int mark)
+    {
+        var offset = (mark + 1) * Unit;
+        return instant % Step == offset ? instant : NextMillisecond(instant) + offset;
+    }
+
+    /// <summary>Whether an instant has a mark, or could get one by rounding.</summary>
+    public static bool LooksMarked(long instant) => instant % Step is > 0 and < UnmarkedOffset;
+
+    /// <summary>Returns the first instant from this one on that does not look marked. It lies in the same millisecond.</summary>
+    public static long Unmarked(long instant) => LooksMarked(instant) ? instant - (instant % Step) + UnmarkedOffset : instant;
+
+    /// <summary>Whether <see cref="Marked"/> or <see cref="Unmarked"/> can have made an instant from another one.</summary>
+    public static bool MayBeMoved(long told) => told % Step is > 0 and <= UnmarkedOffset;
+
+    /// <summary>Whether <see cref="Marked"/> or <see cref="Unmarked"/> can have made the first instant from the second.</summary>
+    public static bool MayStandFor(long told, long exact)
+    {
+        var isMarked = MarkOf(told) is not null;
+        return isMarked ? NextMillisecond(exact) == told - (told % Step) : Unmarked(exact) == told;
+    }
+
+    /// <summary>Returns the first whole millisecond from an instant on.</summary>
+    private static long NextMillisecond(long instant) => (instant + Step - 1) / Step * Step;
+}
