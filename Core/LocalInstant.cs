@@ -39,7 +39,7 @@ internal static class LocalInstant
     /// <summary>Returns a mark that covers some rules, and as few of the others as possible.</summary>
     private static int ChooseMark(IEnumerable<Rule> covered, IEnumerable<Rule> spared)
     {
-        var candidates = covered.Aggregate(ulong.MaxValue, (marks, rule) => marks & MarksOf(rule));
+        var candidates = covered.Aggregate(uint.MaxValue, (marks, rule) => marks & MarksOf(rule));
         var ofSpared = spared.Select(MarksOf).ToList();
         return Enumerable.Range(0, InstantMarks.Count)
             .Where(mark => Has(candidates, mark))
@@ -47,11 +47,11 @@ internal static class LocalInstant
     }
 
     /// <summary>Returns a bit for each mark that covers a rule.</summary>
-    private static ulong MarksOf(Rule rule)
+    private static uint MarksOf(Rule rule)
     {
         var hash = SHA256.HashData(Encoding.UTF8.GetBytes(rule.BucketsId));
-        return BinaryPrimitives.ReadUInt64LittleEndian(hash) | 1;
+        return BinaryPrimitives.ReadUInt32LittleEndian(hash) | 1;
     }
 
-    private static bool Has(ulong marks, int mark) => (marks & (1UL << mark)) != 0;
+    private static bool Has(uint marks, int mark) => (marks & (1U << mark)) != 0;
 }

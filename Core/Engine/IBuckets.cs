@@ -158,4 +158,7 @@ public interface IBuckets
 
         return states;
     }
+
+    /// <summary>Refunds a grant that a process has counted locally; null unless that was this process.</summary>
+    internal Answer<RefundResult>? TryRefundLocal(BucketCall call, RefundOp refund) => null;
 }

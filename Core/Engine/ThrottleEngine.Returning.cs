@@ -226,7 +226,7 @@ public sealed partial class ThrottleEngine
             return unanswered.Without<RefundResult>();
         }
 
-        var refund = await _buckets.RunAsync(part.ToBucket(), op, cancellationToken).ConfigureAwait(false);
+        var refund = await _buckets.RefundAsync(part.ToBucket(), op, cancellationToken).ConfigureAwait(false);
         if (refund.Value.Outcome == OnceOutcome.OtherRequest)
         {
             throw new ArgumentException("The id was used for a refund of another amount. Use a new id for each refund.", nameof(request));

@@ -20,7 +20,7 @@ internal sealed class FallbackBuckets(IBuckets real, IRules rules, TimeProvider 
     private const int PartsOfBucketMemory = 8;
 
     private readonly Lock _creating = new();
-    private readonly GrantRouter _grants = new(real);
+    private readonly GrantRouter _grants = new();
     private volatile LocalBuckets? _local;
 
     (TimeSpan Longest, TimeProvider Time)? IBuckets.ShadowWait => real.ShadowWait;
@@ -67,6 +67,8 @@ internal sealed class FallbackBuckets(IBuckets real, IRules rules, TimeProvider 
         return states;
     }
 
+    Answer<RefundResult>? IBuckets.TryRefundLocal(BucketCall call, RefundOp refund) => _grants.TryRefundOwnGrant(_local, call, refund);
+
     public ValueTask<Answer<TResult>> RunAsync<TResult>(BucketCall call, IBucketOp<TResult> op, CancellationToken cancellationToken)
     {
         if (op is ReturnOp { IsLocal: true })
@@ -80,9 +82,9 @@ internal sealed class FallbackBuckets(IBuckets real, IRules rules, TimeProvider 
             return new(level.IsAnswered ? new((TResult)(object)(level.Value with { IsLocal = true })) : level.Without<TResult>());
         }
 
-        if (op is RefundOp refund && FallsBack(call))
+        if (op is RefundOp refund && FallsBack(call) && _grants.TryRefundOwnGrant(_local, call, refund) is { } refunded)
         {
-            return (ValueTask<Answer<TResult>>)(object)_grants.RefundAsync(_local, call, refund, cancellationToken);
+            return new((Answer<TResult>)(object)refunded);
         }
 
         if (_local is { } local && FallsBack(call) && _grants.TryRunOnOwnGrant(local, call, op) is { } answer)

@@ -6,10 +6,9 @@ using Throttle.Core.Limiters;
 namespace Throttle.Core.Local;
 
 /// <summary>
-/// Sends a call about an earlier grant to the bucket that has made it: the real one, or that of <see cref="FallbackBuckets"/>.
-/// Safe for concurrent use.
+/// Sends a call about an earlier grant to the bucket of <see cref="FallbackBuckets"/>, if that has made it. Safe for concurrent use.
 /// </summary>
-internal sealed class GrantRouter(IBuckets real)
+internal sealed class GrantRouter
 {
     private readonly LocalGrants _grants = new();
 
@@ -18,22 +17,16 @@ internal sealed class GrantRouter(IBuckets real)
     /// <inheritdoc cref="LocalGrants.HasAnyAt"/>
     public bool HasLocalAt(long told) => _grants.HasAnyAt(told);
 
-    /// <summary>Refunds the bucket that has paid. If that is the local one of another process, nothing comes back.</summary>
-    public async ValueTask<Answer<RefundResult>> RefundAsync(
-        LocalBuckets? local, BucketCall call, RefundOp refund, CancellationToken cancellationToken)
+    /// <summary>Refunds the bucket in this process if that has paid; otherwise returns null.</summary>
+    public Answer<RefundResult>? TryRefundOwnGrant(LocalBuckets? local, in BucketCall call, RefundOp refund)
     {
-        if (local is not null && FindOwnGrant(local, call, refund) is { } own)
+        if (local is null || FindOwnGrant(local, call, refund) is not { } own)
         {
-            var refunded = local.Run(call, refund with { Grant = own });
-            return refunded.IsAnswered ? new(refunded.Value with { IsLocal = true }) : refunded;
+            return null;
         }
 
-        if (refund.IsDated && LocalInstant.Covers(refund.Grant.ValidAt, call.Rule))
-        {
-            return new(new RefundResult(OnceOutcome.New, IsReturned: false) { IsLocal = true });
-        }
-
-        return await real.RunAsync(call, refund, cancellationToken).ConfigureAwait(false);
+        var refunded = local.Run(call, refund with { Grant = own });
+        return refunded.IsAnswered ? new(refunded.Value with { IsLocal = true }) : refunded;
     }
 
     /// <summary>Runs an operation that names a lease, a hold, a request or a spaced call.</summary>

@@ -43,7 +43,7 @@ internal sealed class LocalGrants
         }
 
         // Another rule of the request may have granted a later instant. Or the caller has dropped decimals, and the mark with them.
-        var mayBeLocal = isMarked || named % TimeSpan.TicksPerMillisecond == 0;
+        var mayBeLocal = isMarked || InstantMarks.MayHaveLostMark(named);
         return mayBeLocal && _latest.Find((call.Rule.BucketsId, call.Key, SecondOf(named))) is not null ? grant : null;
     }
 

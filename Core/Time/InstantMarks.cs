@@ -1,30 +1,36 @@
 namespace Throttle.Core.Time;
 
 /// <summary>
-/// Lets an instant carry one of 64 marks: the mark 0 lies one microsecond after a whole millisecond, the mark 1 two, and so on. A mark
-/// survives in a double, and in a format with microseconds.
+/// Lets an instant carry one of 32 marks: the mark 0 lies 0.5 µs after a whole millisecond, the mark 1 lies 1.5 µs after it, and so on.
 /// </summary>
+/// <remarks>A mark survives in a double. The instants of a clock with whole microseconds have none.</remarks>
 internal static class InstantMarks
 {
-    public const int Count = 64;
+    public const int Count = 32;
 
     private const long Step = TimeSpan.TicksPerMillisecond;
     private const long Unit = TimeSpan.TicksPerMicrosecond;
-    private const long UnmarkedOffset = (Count + 2) * Unit;
+    private const long UnmarkedOffset = (Count + 1) * Unit;
+
+    // A double with seconds since 1970 is this exact.
+    private const long Tolerance = 2;
 
     /// <summary>Returns the mark of an instant; null if it has none.</summary>
     public static int? MarkOf(long instant)
     {
-        var microseconds = ((instant % Step) + (Unit / 2)) / Unit;
-        return microseconds is >= 1 and <= Count ? (int)microseconds - 1 : null;
+        var (microseconds, ticks) = Math.DivRem(instant % Step, Unit);
+        return microseconds < Count && Math.Abs(ticks - (Unit / 2)) <= Tolerance ? (int)microseconds : null;
     }
 
     /// <summary>Returns an instant with the mark, less than 1.1 ms later.</summary>
     public static long Marked(long instant, int mark)
     {
-        var offset = (mark + 1) * Unit;
+        var offset = (mark * Unit) + (Unit / 2);
         return instant % Step == offset ? instant : NextMillisecond(instant) + offset;
     }
+
+    /// <summary>Whether an instant could be a marked one whose caller has dropped decimals.</summary>
+    public static bool MayHaveLostMark(long instant) => instant % Step < UnmarkedOffset - Tolerance && MarkOf(instant) is null;
 
     /// <summary>Whether an instant has a mark, or could get one by rounding.</summary>
     public static bool LooksMarked(long instant) => instant % Step is > 0 and < UnmarkedOffset;

@@ -210,6 +210,24 @@ public sealed class FallbackBucketsTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    public async Task RealPermits_RefundedWithTheCallersOwnClock_ComeBackIfThatHasMicrosecondsOrThereIsAnId(bool hasId)
+    {
+        _rules.Replace([LimitBy.FixedWindow("login", 1, "1d", "user") with { OnError = OnError.Local }]);
+        for (var step = 0; step < 400; step++)
+        {
+            var request = Ann with { Id = hasId ? new($"{step}") : null };
+            await _throttle.AcquireAsync(request);
+
+            var refunded = await _throttle.ReturnAsync(request, _time.GetUtcNow());
+
+            Assert.True(refunded is { IsReturned: true, IsLocal: false }, $"step {step}");
+            _time.Advance(TimeSpan.FromTicks(hasId ? 1 : TimeSpan.TicksPerMicrosecond));
+        }
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
     public async Task SpacedCall_GrantedReallyAtAnyTick_IsRefundedAndStarted(bool isOtherLocal)
     {
         var spaced = Login with { Id = "spaced", Limit = new SpacingSpec(TimeSpan.FromMilliseconds(100).Ticks, Reservations: 3) };
