@@ -89,7 +89,7 @@ internal readonly record struct AttributeArguments(ThrottleRequest Request, Date
         return true;
     }
 
-    private static DateTimeOffset ReadInstant(ReadOnlySpan<byte> value) => DecimalSeconds.TryParse(value, out var at)
+    public static DateTimeOffset ReadInstant(ReadOnlySpan<byte> value) => DecimalSeconds.TryParse(value, out var at)
         ? new DateTimeOffset(at, TimeSpan.Zero)
         : throw new RedisException($"ERR AT is '{RedisText.Shown(value)}'; use the field at of an answer, in seconds since 1970.");
 

@@ -66,7 +66,7 @@ internal static class RuleCommands
         session.Writer.Integer(CallOutcomes.FailureOf(state) is { } failure ? throw Failed(failure, id: null) : DecisionReply.MillisecondsUp(state.RetryAfter));
     }
 
-    /// <summary><c>THROTTLE.RETURN rule key [cost] [ID id]</c>, <c>ATTR … [COST n] [AT seconds] [ID id]</c>, or <c>LEASE lease</c>.</summary>
+    /// <summary><c>THROTTLE.RETURN rule key [cost] [AT seconds] [ID id]</c>, <c>ATTR … [COST n] [AT seconds] [ID id]</c>, or <c>LEASE lease</c>.</summary>
     /// <remarks>The first two forms can end with <c>PAID-BY rule</c>.</remarks>
     public static async ValueTask ReturnAsync(RedisSession session)
     {
@@ -217,7 +217,9 @@ internal static class RuleCommands
         {
             var paidBy = isReturn ? ReadLast(session.Arguments, session.Arguments.Count, "PAID-BY") : null;
             var (id, count) = ReadId(session.Arguments, trailing: paidBy is null ? 0 : 2);
-            return new(ReadByKey(session, count) with { Id = id }, null) { PaidBy = paidBy };
+            var at = isReturn ? ReadAt(session.Arguments, count) : null;
+            var request = ReadByKey(session, at is null ? count : count - 2);
+            return new(request with { Id = id }, at) { PaidBy = paidBy };
         }
 
         // Callers that know no overflow may have an attribute of that name.
@@ -263,6 +265,10 @@ internal static class RuleCommands
         var count = arguments.Count - trailing;
         return ReadLast(arguments, count, "ID") is { } id ? (new(id), count - 2) : (null, count);
     }
+
+    /// <summary>Reads <c>[AT seconds]</c> at the end of the first <paramref name="count"/> arguments.</summary>
+    private static DateTimeOffset? ReadAt(RespParser arguments, int count) =>
+        ReadLast(arguments, count, "AT") is null ? null : AttributeArguments.ReadInstant(arguments[count - 1]);
 
     /// <summary>Returns the value of an option that ends the first <paramref name="count"/> arguments, or null.</summary>
     private static string? ReadLast(RespParser arguments, int count, string option) =>

@@ -112,6 +112,22 @@ public sealed class RequestRefundTests
         Assert.Equal(93, await node.RemainingAsync("x", "wallet"));
     }
 
+    [Theory]
+    [InlineData("POST /v1/return {'rule':'logins','key':'x','at':INSTANT}")]
+    [InlineData("RESP THROTTLE.RETURN logins x AT INSTANT")]
+    [InlineData("RESP THROTTLE.RETURN logins x 1 at INSTANT ID INSTANT")]
+    public async Task Refund_OfAnAnswerThatAnotherServerCountedLocally_LeavesTheRealBucketAlone(string refund)
+    {
+        await using var node = await ProtocolNode.StartAsync();
+        await node.SendAsync("PUT /v1/rules/logins {'key':['ip'],'on-error':'local','limit':{'algorithm':'gcra','rate':'1/h','burst':5}}");
+        await node.SendAsync("RESP THROTTLE.ACQUIRE logins x 5");
+
+        await node.SendAsync(refund.Replace("INSTANT", "1767225600.0000005", StringComparison.Ordinal));
+        Assert.Equal(0, await node.RemainingAsync("x", "logins"));
+        await node.SendAsync(refund.Replace("INSTANT", "1767225600", StringComparison.Ordinal));
+        Assert.Equal(1, await node.RemainingAsync("x", "logins"));
+    }
+
     private static async Task<ProtocolNode> StartOverflowedAsync()
     {
         var node = await ProtocolNode.StartAsync();
