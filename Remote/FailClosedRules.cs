@@ -9,9 +9,9 @@ using Wire = Throttle.Remote.Protocol;
 namespace Throttle.Remote;
 
 /// <summary>
-/// Finds the rules with <c>on-error: deny</c> or <c>local</c> that a request would match. If the server has not revealed the conditions,
-/// they are learned from its answers: a rule matches again if a request has the same attributes, with the same values in those that the
-/// conditions test.
+/// Finds the rules with <c>on-error: deny</c> or <c>local</c> that a request would match. If the server has not revealed the conditions
+/// of a rule with <c>deny</c>, they are learned from its answers: the rule matches again if a request has the same attributes, with the
+/// same values in those that the conditions test.
 /// </summary>
 internal sealed class FailClosedRules
 {
@@ -21,7 +21,8 @@ internal sealed class FailClosedRules
     private readonly Dictionary<string, (Rule Rule, Wire.FailClosedRule Outline)> _rules;
     private readonly RecentCache<(string Rule, string Shape), Rule> _matches;
     private readonly RuleSet? _whole;
-    private readonly RuleSet _counted;
+    private readonly RuleSet _local;
+    private readonly HashedConditions _hashed;
 
     /// <summary>Reads the server's message.</summary>
     /// <exception cref="FormatException">The rules are those of a later version.</exception>
@@ -29,16 +30,17 @@ internal sealed class FailClosedRules
     public FailClosedRules(Wire.FailClosedRules message)
     {
         (Tag, _matches) = (message.Tag, new(MaxMatches));
-        _rules = message.Rules.Concat(message.LocalRules)
-            .ToDictionary(one => one.Rule, one => (RuleTerms.Parse(one.Rule, one.Terms), one), StringComparer.Ordinal);
+        _rules = message.Rules.ToDictionary(one => one.Rule, one => (RuleTerms.Parse(one.Rule, one.Terms), one), StringComparer.Ordinal);
         _whole = message.Whole ? new(message.Rules.Select(one => _rules[one.Rule].Rule)) : null;
-        _counted = new(_rules.Values.Select(known => known.Rule).Where(Counts).Select(rule => rule with { InsteadOf = [] }));
+        _local = _whole ?? new(message.LocalRules.Select(one => RuleTerms.Parse(one.Rule, one.Terms)));
+        _hashed = new(message.LocalRules);
+        CountedLocally = [.. _local.Rules.Where(Counts).Select(rule => rule with { InsteadOf = [] })];
     }
 
     public string Tag { get; }
 
     /// <summary>The rules with <c>on-error: local</c>, to be asked by name.</summary>
-    public IReadOnlyList<Rule> CountedLocally => _counted.Rules;
+    public IReadOnlyList<Rule> CountedLocally { get; }
 
     /// <summary>Whether a rule refuses requests that cannot be checked.</summary>
     public static bool Denies(Rule rule) => rule is { OnError: OnError.Deny, Mode: RuleMode.Enforce, Limit: not UnlimitedSpec };
@@ -54,8 +56,7 @@ internal sealed class FailClosedRules
         foreach (var answer in decision.Rules)
         {
             var isNamed = Array.Exists(request.Others, part => part.Rule == answer.Rule.Id);
-            var appliesInOutage = Denies(answer.Rule) || Counts(answer.Rule);
-            if (!isNamed && appliesInOutage && _rules.TryGetValue(answer.Rule.Id, out var known) && known.Outline.Conditional)
+            if (!isNamed && Denies(answer.Rule) && _rules.TryGetValue(answer.Rule.Id, out var known) && known.Outline.Conditional)
             {
                 var name = (answer.Rule.Id, ShapeOf(request.Attributes, known.Outline));
                 _ = _matches.Find(name) ?? _matches.Add(name, answer.Rule);
@@ -73,7 +74,8 @@ internal sealed class FailClosedRules
         ThrottleRequest[] parts =
         [
             .. from part in request.Split()
-               from rule in RulesOf(part)
+               from index in MatchesOf(_local, part with { Attributes = _hashed.AddTo(part.Attributes) })
+               let rule = VariantOf(_local, index, part)
                where Counts(rule)
                select part with { Rule = rule.Id, Id = request.Id, MaxWait = request.MaxWait },
         ];
@@ -94,11 +96,8 @@ internal sealed class FailClosedRules
             return _rules.TryGetValue(named, out var only) ? [only.Rule] : [];
         }
 
-        var counted = MatchesOf(_counted, request);
         return from known in _rules.Values
-               where Counts(known.Rule)
-                   ? counted.Contains(_counted.IndexOf(known.Rule.Id))
-                   : known.Outline.Conditional || HasKeyAndCost(known.Rule, request.Attributes)
+               where known.Outline.Conditional || HasKeyAndCost(known.Rule, request.Attributes)
                where !known.Outline.Conditional || _matches.Find((known.Rule.Id, ShapeOf(request.Attributes, known.Outline))) is not null
                select known.Rule;
     }

@@ -72,7 +72,7 @@ internal sealed class KnownRules(Rule unknown, TimeProvider time) : IDisposable
     /// <inheritdoc cref="FailClosedRules.FindLocal"/>
     public ThrottleRequest? FindLocal(in ThrottleRequest request) => _failClosed?.FindLocal(request);
 
-    /// <summary>Refunds a request that this process has granted; null for any other.</summary>
+    /// <summary>Refunds a request that this process has granted; null for any other. Without an instant or id, any grant will do.</summary>
     public async ValueTask<Decision?> TryRefundAsync(ThrottleRequest request, DateTimeOffset? at, CancellationToken cancellationToken)
     {
         if (Limits is not { } limits || FindLocal(request) is not { } named)

@@ -46,7 +46,9 @@ public sealed partial class RemoteThrottle
     /// <remarks>This needs a token with the scope <c>refund</c>.</remarks>
     public async ValueTask<Decision> ReturnAsync(ThrottleRequest request, DateTimeOffset? at = null, CancellationToken cancellationToken = default)
     {
-        if (await _rules.TryRefundAsync(request, at, cancellationToken).ConfigureAwait(false) is { } own)
+        // Any other refund may be for an answer of the server, whose further rules this process does not know.
+        var mayBeOwn = at is not null || request.Id is not null || request is { Rule: not null, Others: [] };
+        if (mayBeOwn && await _rules.TryRefundAsync(request, at, cancellationToken).ConfigureAwait(false) is { } own)
         {
             return own;
         }
@@ -66,7 +68,8 @@ public sealed partial class RemoteThrottle
         var (answer, failure) = await TryCallAsync((server, call) => server.ReturnAsync(message, call), isRepeatable: false, cancellationToken).ConfigureAwait(false);
         if (answer is null)
         {
-            return _rules.Decide(request, failure!);
+            var refunded = mayBeOwn ? null : await _rules.TryRefundAsync(request, at, cancellationToken).ConfigureAwait(false);
+            return refunded ?? _rules.Decide(request, failure!);
         }
 
         ForgetRefusals(answer.State.Rules.Append(answer.State.Rule).Where(rule => rule is not null).Select(rule => (rule.Rule, rule.Key)));

@@ -6,7 +6,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
-using Throttle.Core.Rules.Matching;
 using Throttle.Remote.Messages;
 using Throttle.Server.Access;
 using Throttle.Server.Hosting;
@@ -18,7 +17,7 @@ namespace Throttle.Server.Remote;
 /// <summary>
 /// Tells the client of one stream which rules have <c>on-error: deny</c> or <c>local</c>, so that it can apply them in an outage.
 /// The patterns of conditions may be secrets, so only a caller that may read all rules gets them. Others get the names
-/// of the attributes that the conditions test, and the paths, routes and methods of rules with <c>local</c>.
+/// of the attributes that the conditions test, and <see cref="LocalRuleMessages"/>.
 /// </summary>
 internal sealed class FailClosedFeed(IRules rules, HttpContext context)
 {
@@ -58,32 +57,22 @@ internal sealed class FailClosedFeed(IRules rules, HttpContext context)
     private static Wire.FailClosedRules OutlineOf(RuleSet set)
     {
         var exceptions = set.Rules.SelectMany(rule => rule.InsteadOf, (rule, id) => (rule, id)).ToLookup(pair => pair.id, pair => pair.rule, StringComparer.Ordinal);
-        var applying = set.Rules.Where(AppliesInOutage).Select(set.AsMatched);
-        var outlines = applying.ToLookup(rule => rule.OnError, rule => OutlineOf(rule, exceptions[rule.Id]));
-        return Tagged(set, isWhole: false, outlines[OnError.Deny], outlines[OnError.Local]);
+        var denying = set.Rules.Where(rule => AppliesInOutage(rule) && rule.OnError == OnError.Deny).Select(set.AsMatched);
+        var outlines = denying.Select(rule => OutlineOf(rule, exceptions[rule.Id]));
+        return Tagged(set, isWhole: false, outlines, LocalRuleMessages.Write(set, isShown: _ => true));
     }
 
     private static Wire.FailClosedRule OutlineOf(Rule rule, IEnumerable<Rule> exceptions)
     {
-        var isLocal = rule.OnError == OnError.Local;
-        var shown = rule.Match.Where(condition => isLocal && NamesEndpoints(condition)).ToList();
-        var hidden = rule with { Match = [.. rule.Match.Except(shown)] };
-        var deciding = exceptions.Prepend(hidden).SelectMany(DecidingAttributes).ToList();
-
-        // The client learns by the attributes of requests, so the path stands for its parts.
-        var paths = shown.Where(condition => RuleView.ParametersOf([condition]).Any(deciding.Contains));
-        var outline = rule with { Match = [.. shown], OnlyByName = false, InsteadOf = [] };
+        var deciding = exceptions.Prepend(rule).SelectMany(DecidingAttributes).Distinct(StringComparer.Ordinal).ToList();
         return new()
         {
             Rule = rule.Id,
-            Terms = isLocal ? RuleTerms.WriteWhole(outline) : RuleTerms.Write(rule),
-            Conditional = hidden.Match.Count > 0 || rule.OnlyByName || exceptions.Any() || deciding.Count > 0,
-            Attributes = { deciding.Union(paths.Select(condition => condition.Attribute), StringComparer.Ordinal) },
+            Terms = RuleTerms.Write(rule),
+            Conditional = rule.Match.Count > 0 || rule.OnlyByName || exceptions.Any() || deciding.Count > 0,
+            Attributes = { deciding },
         };
     }
-
-    private static bool NamesEndpoints(Condition condition) => condition.Kind == ConditionKind.Matches
-        && (Spelling.IsPath(condition.Attribute) || Spelling.IsRoute(condition.Attribute) || Spelling.IsMethod(condition.Attribute));
 
     /// <summary>Returns the attributes whose values decide whether a rule limits a request. Those that it only needs to find or to miss are left out.</summary>
     private static IEnumerable<string> DecidingAttributes(Rule rule) => rule.Match
@@ -108,7 +97,7 @@ internal sealed class FailClosedFeed(IRules rules, HttpContext context)
         if (context.User.Identity is CallerIdentity { Token: { IsLimited: true } token })
         {
             var covered = outline.Rules.Where(one => token.Covers(one.Rule));
-            return Tagged(set, isWhole: false, covered, outline.LocalRules.Where(one => token.Covers(one.Rule)));
+            return Tagged(set, isWhole: false, covered, LocalRuleMessages.Write(set, token.Covers));
         }
 
         return outline.Rules.Count + outline.LocalRules.Count > 0 && MayReadAll() ? Wholes.GetValue(set, WholeOf) : outline;

@@ -20,6 +20,18 @@ public sealed class RemoteLocalTests : IAsyncLifetime, IDisposable
           - { id: cards, key: [card], on-error: deny, limit: { algorithm: gcra, rate: 1/h, burst: 9 } }
           - { id: login, match: { path: /login }, key: [ip], on-error: local, limit: { algorithm: gcra, rate: 1/h, burst: 3 } }
           - { id: staff, match: { role: staff }, instead-of: [login], limit: { algorithm: unlimited } }
+          - { id: office, match: { ip: 10.0.0.0/8 }, instead-of: [login], limit: { algorithm: unlimited } }
+          - id: monitor
+            match: { cookie: "*pass=sesame*" }
+            instead-of: [login]
+            key: [ip]
+            limit: { algorithm: gcra, rate: 1/h, burst: 987654 }
+          - id: trials
+            match: { api-key: [sk_trial_*, open-sesame], agent: { not: "*Checker/*" } }
+            key: [api-key]
+            on-error: local
+            limit: { algorithm: gcra, rate: 1/h, burst: 2 }
+          - { id: wallet, key: [wallet], limit: { algorithm: credits, initial: 5, max: 5 } }
           - { id: named, only-by-name: true, key: [shop], on-error: local, limit: { algorithm: concurrency, limit: 1, lease: 1m } }
           - id: resets
             match: { path: "/users/{name}/reset", method: POST }
@@ -38,6 +50,7 @@ public sealed class RemoteLocalTests : IAsyncLifetime, IDisposable
     private readonly TempFolder _folder = new();
     private readonly string _asker = AccessToken.Create();
     private readonly string _reader = AccessToken.Create();
+    private readonly string _refunder = AccessToken.Create();
     private TestNode _node = null!;
     private FaultyLink _link = null!;
 
@@ -47,6 +60,7 @@ public sealed class RemoteLocalTests : IAsyncLifetime, IDisposable
         [
             new("asker", AccessScopes.Ask, AccessToken.HashOf(_asker)),
             new("reader", AccessScopes.Ask | AccessScopes.Read, AccessToken.HashOf(_reader)),
+            new("refunder", AccessScopes.Ask | AccessScopes.Refund, AccessToken.HashOf(_refunder)),
         ];
         await new TokenList(tokens).WriteAsync(_folder.PathOf("tokens.json"), CancellationToken.None);
         _node = await TestNode.StartAsync(Rules, server =>
@@ -77,6 +91,14 @@ public sealed class RemoteLocalTests : IAsyncLifetime, IDisposable
             (new([("path", "/login"), ("ip", "2")]), 3),
             (new([("path", "/other"), ("ip", "2")]), 6),
             (new([("path", "/login"), ("ip", "2"), ("role", "staff")]), 6),
+            (new([("path", "/login"), ("ip", "3"), ("role", "guest")]), 3),
+            (new([("path", "/login"), ("ip", "10.1.2.3")]), 6),
+            (new([("path", "/login"), ("ip", "4"), ("cookie", "a=1; pass=sesame; b=2")]), 6),
+            (new([("path", "/login"), ("ip", "4"), ("cookie", "a=1; pass=guess"), ("hashed-3-0", "match")]), 3),
+            (new([("api-key", "sk_trial_1")]), 2),
+            (new([("api-key", "open-sesame"), ("agent", "curl/8")]), 2),
+            (new([("api-key", "sk_trial_2"), ("agent", "a/1 Checker/2 b/3")]), 6),
+            (new([("api-key", "sk_live_1")]), 6),
             (new([("user", "1")]), 6),
             (Reset("ann"), 2),
             (Reset("bob"), 2),
@@ -101,6 +123,38 @@ public sealed class RemoteLocalTests : IAsyncLifetime, IDisposable
         Assert.True(await throttle.PeekAsync(Login) is { IsAllowed: false, IsLocal: true, Error: null, RetryAfter.TotalMinutes: > 50 });
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task PatternsAndTheLimitsOfExceptions_ReachOnlyAClientThatMayRead(bool mayRead)
+    {
+        using var throttle = await ConnectAndCutAsync(mayRead);
+
+        Assert.All(["sesame", "sk_trial_", "Checker", "987654"], secret => Assert.Equal(mayRead, _link.HasCarried(secret)));
+    }
+
+    [Fact]
+    public async Task Refund_WithoutAnInstantAfterAnOutage_ReachesTheOtherRulesOfItsRequest()
+    {
+        var clock = new SkippingClock();
+        var options = RemoteHarness.OptionsOn(clock);
+        options.Token = _refunder;
+        using var throttle = RemoteThrottle.Create(_link.Address, options);
+        var request = new ThrottleRequest([("tenant", "1"), ("plan", "free"), ("wallet", "1")]);
+        await throttle.PeekAsync(request);
+        _link.Freeze();
+        var asking = throttle.AcquireAsync(new ThrottleRequest([("tenant", "1"), ("plan", "free")])).AsTask();
+        await clock.SkipUntilAsync(asking);
+        Assert.True((await asking).IsLocal);
+        _link.Thaw();
+        await clock.SkipUntilAsync(Eventually.IsTrueAsync(async () => await throttle.CheckHealthAsync() is null, "the server answers"));
+        Assert.Equal(4, (await throttle.AcquireAsync(request)).Rules.Single(answer => answer.Rule.Id == "wallet").Limiter.Remaining);
+
+        await throttle.ReturnAsync(request);
+
+        Assert.Equal(5, (await throttle.PeekAsync(new([("wallet", "1")], 0))).Remaining);
+    }
+
     [Fact]
     public async Task Permits_GrantedInAnOutage_ComeBackWithoutTheServer()
     {
@@ -118,6 +172,7 @@ public sealed class RemoteLocalTests : IAsyncLifetime, IDisposable
         Assert.True(await throttle.EndLeaseAsync(lease));
 
         Assert.True((await throttle.AcquireAsync(Login with { Cost = 3 })).IsAllowed);
+        Assert.True((await throttle.ReturnAsync(Login)).IsReturned);
         Assert.True((await throttle.AcquireAsync(report)).IsAllowed);
     }
 
