@@ -73,6 +73,9 @@ internal sealed partial class OwnedBuckets(
 
     public Serializer Serializer => serializer;
 
+    /// <summary>Holds packed rows and the bytes of snapshots.</summary>
+    public SpillFile Spill { get; } = new(options.Value.MemoryBytes / 8);
+
     /// <summary>The number of rows that are packed in open shards, because their rules have no room.</summary>
     public long PackedCount => Shards.All.Where(shard => shard.AdmitsKeys).Sum(shard => (long)shard.PackedCount);
 

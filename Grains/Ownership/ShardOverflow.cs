@@ -6,7 +6,7 @@ namespace Throttle.Grains.Ownership;
 /// Places the rows that come to a shard: in their tables, or packed if their rule has no room. Use it under the shard's lock for adding.
 /// </summary>
 /// <remarks>
-/// A key is packed or in its table, never both. Packed rows take far less memory, so one silo can hold the rows of many.
+/// A key is packed or in its table, never both. Packed rows take almost no memory, so one silo can hold the rows of many.
 /// </remarks>
 internal sealed class ShardOverflow(int number, OwnedBuckets owned)
 {
@@ -26,20 +26,22 @@ internal sealed class ShardOverflow(int number, OwnedBuckets owned)
         {
             _packs.Add(pack);
             _count += pack.Count;
-            owned.Room.Memory.Add(pack.Bytes);
+            owned.Room.Memory.Add(pack.BytesInMemory);
         }
     }
 
     /// <summary>Removes the packs that pass a test, and returns their rows.</summary>
     public List<ShardItem> Take(Predicate<PackedRows> isMeant)
     {
-        var items = new List<ShardItem>();
-        foreach (var pack in _packs.FindAll(isMeant))
+        // Nothing is removed if a read fails.
+        var meant = _packs.FindAll(isMeant);
+        var items = meant.SelectMany(pack => pack.Unpack(owned.Serializer)).ToList();
+        foreach (var pack in meant)
         {
-            items.AddRange(pack.Unpack(owned.Serializer));
             _packs.Remove(pack);
             _count -= pack.Count;
-            owned.Room.Memory.Add(-pack.Bytes);
+            owned.Room.Memory.Add(-pack.BytesInMemory);
+            pack.Release();
         }
 
         return items;
@@ -67,7 +69,7 @@ internal sealed class ShardOverflow(int number, OwnedBuckets owned)
             }
         }
 
-        Add(PackedRows.Pack(left, owned.Serializer));
+        Pack(left);
         return placed;
     }
 
@@ -91,7 +93,7 @@ internal sealed class ShardOverflow(int number, OwnedBuckets owned)
             }
         }
 
-        Add(PackedRows.Pack(others, owned.Serializer));
+        Pack(others);
         return item is not null;
     }
 
@@ -111,9 +113,11 @@ internal sealed class ShardOverflow(int number, OwnedBuckets owned)
             }
         }
 
-        Add(PackedRows.Pack(items, owned.Serializer));
+        Pack(items);
         return items.Count;
     }
+
+    private void Pack(List<ShardItem> items) => Add(PackedRows.Pack(items, owned.Serializer, owned.Spill));
 
     /// <summary>A row that a timer must wake gets its place in any case.</summary>
     private bool TryAddRow(ShardItem item, OwnedBucket row)

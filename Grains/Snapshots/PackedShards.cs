@@ -3,7 +3,6 @@ using System.Buffers.Binary;
 using System.IO.Compression;
 using Orleans.Serialization;
 using Throttle.Core.Buckets;
-using Throttle.Core.Time;
 using Throttle.Grains.Ownership;
 
 namespace Throttle.Grains.Snapshots;
@@ -12,36 +11,46 @@ namespace Throttle.Grains.Snapshots;
 /// <remarks>
 /// A block is its length and a zlib stream, with the number, the length and the serialized <see cref="ShardPage"/> of each shard.
 /// </remarks>
-/// <param name="Blocks">The blocks. Joining them would need their memory twice.</param>
-/// <param name="RulesVersion">The latest version of the rules that a bucket has followed.</param>
-internal sealed record PackedShards(byte[][] Blocks, long RulesVersion)
+internal static class PackedShards
 {
     private const int End = -1;
-    private const int ShardsInBlock = 64;
+    private const int ShardsInGroup = 64;
     private const int BucketsForThread = 10_000;
     private const int BytesForThread = 300_000;
 
-    public int Length => Blocks.Sum(block => block.Length);
+    // A block ends after the shard that passes this size.
+    private const int BlockBytes = 500_000;
 
     /// <summary>Closes and empties all shards of a silo.</summary>
-    public static async Task<PackedShards> PackAsync(OwnedBuckets owned, Serializer serializer, CancellationToken cancellationToken)
+    /// <returns>The latest version of the rules that a bucket has followed.</returns>
+    public static async Task<long> PackAsync(OwnedBuckets owned, SnapshotBytes target, CancellationToken cancellationToken)
     {
         var held = owned.Shards.All.Where(shard => shard.IsHeld).ToList();
         held.ForEach(shard => shard.Close());
         var keys = owned.KeysByShard();
-        var groups = held.Chunk(ShardsInBlock).ToArray();
-        var blocks = new PackedShards[groups.Length];
+        var rulesVersion = 0L;
+        var appending = new Lock();
         var threads = UseThreads(owned.Count / BucketsForThread, cancellationToken);
-        await Parallel.ForAsync(0, groups.Length, threads, PackGroupAsync).ConfigureAwait(false);
-        var rulesVersion = blocks.Select(block => block.RulesVersion).DefaultIfEmpty().Max();
-        return new([.. blocks.SelectMany(block => block.Blocks)], rulesVersion);
+        await Parallel.ForEachAsync(held.Chunk(ShardsInGroup), threads, PackGroupAsync).ConfigureAwait(false);
+        return rulesVersion;
 
-        async ValueTask PackGroupAsync(int index, CancellationToken token) =>
-            blocks[index] = await PackBlockAsync(groups[index], keys, owned.Clock, serializer, token).ConfigureAwait(false);
+        async ValueTask PackGroupAsync(Shard[] group, CancellationToken token)
+        {
+            var left = new Queue<Shard>(group);
+            while (left.Count > 0)
+            {
+                var block = await PackBlockAsync(left, keys, owned, token).ConfigureAwait(false);
+                lock (appending)
+                {
+                    target.Append(block.Bytes);
+                    rulesVersion = Math.Max(rulesVersion, block.RulesVersion);
+                }
+            }
+        }
     }
 
     /// <summary>Passes each shard's number and rows to an action, which may run on several threads at once.</summary>
-    public static Task UnpackAsync(byte[] bytes, Serializer serializer, long storedAt, long now, Action<int, ShardPage> restore)
+    public static Task UnpackAsync(SnapshotBytes bytes, Serializer serializer, long storedAt, long now, Action<int, ShardPage> restore)
     {
         var threads = UseThreads(bytes.Length / BytesForThread, CancellationToken.None);
         return Parallel.ForEachAsync(Split(bytes), threads, (block, _) =>
@@ -63,44 +72,28 @@ internal sealed record PackedShards(byte[][] Blocks, long RulesVersion)
         });
     }
 
-    /// <summary>Copies a part of the blocks, as if they were joined.</summary>
-    public byte[] Slice(int start, int mostBytes)
-    {
-        var slice = new byte[Math.Min(mostBytes, Length - start)];
-        var free = slice.AsSpan();
-        foreach (var block in Blocks)
-        {
-            var skipped = Math.Min(start, block.Length);
-            var copied = Math.Min(block.Length - skipped, free.Length);
-            block.AsSpan(skipped, copied).CopyTo(free);
-            start -= skipped;
-            free = free[copied..];
-        }
-
-        return slice;
-    }
-
     private static ParallelOptions UseThreads(long wanted, CancellationToken cancellationToken) => new()
     {
         MaxDegreeOfParallelism = (int)Math.Clamp(wanted, 1, Environment.ProcessorCount),
         CancellationToken = cancellationToken,
     };
 
-    private static async Task<PackedShards> PackBlockAsync(
-        Shard[] shards, List<(BucketTable Table, string Key)>[] keys, MonotonicClock clock, Serializer serializer, CancellationToken cancellationToken)
+    private static async Task<(byte[] Bytes, long RulesVersion)> PackBlockAsync(
+        Queue<Shard> shards, List<(BucketTable Table, string Key)>[] keys, OwnedBuckets owned, CancellationToken cancellationToken)
     {
         var rulesVersion = 0L;
         var buffer = new ArrayBufferWriter<byte>();
         using var packed = new MemoryStream { Position = sizeof(int) };
         using (var writer = new BinaryWriter(new ZLibStream(packed, CompressionLevel.Fastest, leaveOpen: true)))
         {
-            foreach (var shard in shards)
+            while (packed.Length < BlockBytes && shards.TryDequeue(out var shard))
             {
                 var page = await shard.TakeAllAsync(keys[shard.Number]).WaitAsync(cancellationToken).ConfigureAwait(false);
-                var now = clock.Now;
+                var now = owned.Clock.Now;
                 rulesVersion = Math.Max(rulesVersion, page.Items.Max(item => item.Bucket?.RulesVersion) ?? 0);
                 buffer.ResetWrittenCount();
-                serializer.Serialize(page with { Items = Array.ConvertAll(page.Items, item => WithoutStoredState(item, now)) }, buffer);
+                var items = Array.ConvertAll(page.Items, item => WithoutStoredState(item, now));
+                owned.Serializer.Serialize(page with { Items = items }, buffer);
                 writer.Write(shard.Number);
                 writer.Write(buffer.WrittenCount);
                 writer.Write(buffer.WrittenSpan);
@@ -112,16 +105,16 @@ internal sealed record PackedShards(byte[][] Blocks, long RulesVersion)
         // Up to half of the stream's own buffer is unused, and a full silo has no memory to spare.
         var bytes = packed.ToArray();
         BinaryPrimitives.WriteInt32LittleEndian(bytes, bytes.Length - sizeof(int));
-        return new([bytes], rulesVersion);
+        return (bytes, rulesVersion);
     }
 
-    private static IEnumerable<MemoryStream> Split(byte[] bytes)
+    private static IEnumerable<MemoryStream> Split(SnapshotBytes bytes)
     {
-        for (var start = 0; start < bytes.Length;)
+        for (var start = 0L; start < bytes.Length;)
         {
-            var length = BinaryPrimitives.ReadInt32LittleEndian(bytes.AsSpan(start));
+            var length = BinaryPrimitives.ReadInt32LittleEndian(bytes.Slice(start, sizeof(int)));
             start += sizeof(int);
-            yield return new(bytes, start, length, writable: false);
+            yield return new(bytes.Slice(start, length));
             start += length;
         }
     }

@@ -59,7 +59,7 @@ internal sealed partial class SiloRestore(
             _unpacked!.MoveTo((number, page, packs) => owned.Shards[number].Restore(page, packs));
         }
 
-        _unpacked = null;
+        ReleaseUnpacked();
         if (silo.Options.IsAlone)
         {
             var latestLoss = losses.LatestLoss;
@@ -137,10 +137,10 @@ internal sealed partial class SiloRestore(
             }
             catch (OutOfMemoryException) when (read is null)
             {
-                _unpacked = null;
+                ReleaseUnpacked();
                 throw new OrleansConfigurationException(
                     $"The buckets of the last stop do not fit into the heap limit of {MemoryBudget.Heap >> 20} MiB. They stay stored; "
-                    + "start this silo with more memory.");
+                    + $"start this silo with room in its temporary folder '{Path.GetTempPath()}', or with more memory.");
             }
             catch (Exception e) when (!cancellationToken.IsCancellationRequested)
             {
@@ -156,8 +156,15 @@ internal sealed partial class SiloRestore(
 
     private Task<FoundSnapshots> ReadAsync(CancellationToken cancellationToken)
     {
-        var unpacked = _unpacked = new(serializer, silo.Options.MemoryBytes);
-        return store.ReadAsync((entry, bytes) => unpacked.AddAsync(entry, bytes, silo.Clock.Now), cancellationToken);
+        ReleaseUnpacked();
+        var unpacked = _unpacked = new(serializer, owned.Spill, silo.Options.MemoryBytes);
+        return store.ReadAsync(owned.Spill, (entry, bytes) => unpacked.AddAsync(entry, bytes, silo.Clock.Now), cancellationToken);
+    }
+
+    private void ReleaseUnpacked()
+    {
+        _unpacked?.Release();
+        _unpacked = null;
     }
 
     private void LearnLosses(FoundSnapshots found, bool isFirst)

@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging;
-using Orleans.Serialization;
 using Throttle.Grains.Membership;
 using Throttle.Grains.Ownership;
 using Throttle.Grains.Queues;
@@ -24,7 +23,6 @@ internal sealed partial class SiloStop(
     SiloAgents agents,
     PeerLinks links,
     ILocalSiloDetails self,
-    Serializer serializer,
     ILogger<SiloStop> log)
 {
     private const string OutOfTime = "it has run out of time (HostOptions.ShutdownTimeout, or --drain-timeout)";
@@ -144,8 +142,10 @@ internal sealed partial class SiloStop(
             return;
         }
 
-        var packed = await PackedShards.PackAsync(owned, serializer, cancellationToken).ConfigureAwait(false);
-        var entry = await store.WriteAsync(packed, !queues.IsEmpty || memory.MayHaveStoredQueues, cancellationToken).ConfigureAwait(false);
+        using var packed = new SnapshotBytes(owned.Spill);
+        var rulesVersion = await PackedShards.PackAsync(owned, packed, cancellationToken).ConfigureAwait(false);
+        var hasQueues = !queues.IsEmpty || memory.MayHaveStoredQueues;
+        var entry = await store.WriteAsync(packed, rulesVersion, hasQueues, cancellationToken).ConfigureAwait(false);
         await queues.StoreAsync(cancellationToken).ConfigureAwait(false);
         await store.CommitAsync(entry, record => AddGoodbye(record, isComplete), cancellationToken).ConfigureAwait(false);
     }

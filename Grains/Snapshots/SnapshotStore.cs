@@ -1,6 +1,6 @@
-using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
 using Throttle.Core.Budgets;
+using Throttle.Grains.Ownership;
 using Throttle.Grains.Storage;
 
 namespace Throttle.Grains.Snapshots;
@@ -49,10 +49,10 @@ internal sealed partial class SnapshotStore(SiloContext silo, ILocalSiloDetails 
 
     /// <summary>Writes the pages of a snapshot, which is not valid yet.</summary>
     /// <exception cref="IOException">Other silos have counted this one as lost, and have gone on.</exception>
-    public async Task<SnapshotEntry> WriteAsync(PackedShards packed, bool hasQueues, CancellationToken cancellationToken)
+    public async Task<SnapshotEntry> WriteAsync(SnapshotBytes packed, long rulesVersion, bool hasQueues, CancellationToken cancellationToken)
     {
-        var pages = (packed.Length + PageBytes - 1) / PageBytes;
-        var entry = new SnapshotEntry(Self, HashOf(packed.Blocks), pages, silo.Clock.Now, packed.RulesVersion) { HasQueues = hasQueues };
+        var pages = (int)((packed.Length + PageBytes - 1) / PageBytes);
+        var entry = new SnapshotEntry(Self, packed.Hash, pages, silo.Clock.Now, rulesVersion) { HasQueues = hasQueues };
         var record = await ChangeAsync(stored => Announce(stored, entry), cancellationToken).ConfigureAwait(false);
         entry = Array.Find(record.Entries, entry.IsSameAs) ?? throw TooLate();
         LogWriting(log, packed.Length);
@@ -61,7 +61,7 @@ internal sealed partial class SnapshotStore(SiloContext silo, ILocalSiloDetails 
 
         Task<SnapshotPageRecord?> WritePageAsync(int number)
         {
-            var bytes = packed.Slice((number - entry.FirstPage) * PageBytes, PageBytes);
+            var bytes = packed.Slice((long)(number - entry.FirstPage) * PageBytes, PageBytes);
             var page = new SnapshotPageRecord { Hash = entry.Hash, Bytes = bytes };
             return _storage.ChangeAsync<SnapshotPageRecord>(NameOfPage(number), _ => page, cancellationToken);
         }
@@ -104,17 +104,19 @@ internal sealed partial class SnapshotStore(SiloContext silo, ILocalSiloDetails 
     }
 
     /// <summary>Reads the valid snapshots. They count only after <see cref="ClaimAsync"/>.</summary>
+    /// <param name="spill">Holds the bytes of a snapshot meanwhile.</param>
     /// <param name="takeAsync">Receives the bytes of each whole snapshot, one after the other.</param>
     /// <param name="cancellationToken">Ends the read.</param>
-    public async Task<FoundSnapshots> ReadAsync(Func<SnapshotEntry, byte[], Task> takeAsync, CancellationToken cancellationToken)
+    public async Task<FoundSnapshots> ReadAsync(
+        SpillFile spill, Func<SnapshotEntry, SnapshotBytes, Task> takeAsync, CancellationToken cancellationToken)
     {
         var record = await _storage.ReadAsync<SnapshotRecord>(Name, cancellationToken).ConfigureAwait(false) ?? new();
         var whole = new List<SnapshotEntry>();
         foreach (var entry in record.FindValid())
         {
-            var pages = await ForEachPageAsync(entry, ReadPageAsync).ConfigureAwait(false);
-            var bytes = Join(pages);
-            if (HashOf([bytes]) == entry.Hash)
+            using var bytes = new SnapshotBytes(spill);
+            await ForEachPageAsync(entry, ReadPageAsync, page => bytes.Append(page?.Bytes ?? [])).ConfigureAwait(false);
+            if (bytes.Hash == entry.Hash)
             {
                 await takeAsync(entry, bytes).ConfigureAwait(false);
                 whole.Add(entry);
@@ -176,31 +178,17 @@ internal sealed partial class SnapshotStore(SiloContext silo, ILocalSiloDetails 
 
     private static IOException TooLate() => new("Other silos have gone on without this one.");
 
-    private static string HashOf(byte[][] parts)
+    /// <summary>Runs an operation on some pages at a time, and passes the results on in their order.</summary>
+    private static async Task ForEachPageAsync(
+        SnapshotEntry entry, Func<int, Task<SnapshotPageRecord?>> operation, Action<SnapshotPageRecord?>? take = null)
     {
-        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        Array.ForEach(parts, hash.AppendData);
-        return Convert.ToHexStringLower(hash.GetHashAndReset());
-    }
-
-    private static byte[] Join(List<SnapshotPageRecord?> pages)
-    {
-        var bytes = new byte[pages.Sum(page => page?.Bytes.Length ?? 0)];
-        using var stream = new MemoryStream(bytes);
-        pages.ForEach(page => stream.Write(page?.Bytes));
-        return bytes;
-    }
-
-    private static async Task<List<SnapshotPageRecord?>> ForEachPageAsync(
-        SnapshotEntry entry, Func<int, Task<SnapshotPageRecord?>> operation)
-    {
-        var pages = new List<SnapshotPageRecord?>();
         foreach (var numbers in entry.ListPages().Chunk(PagesAtOnce))
         {
-            pages.AddRange(await Task.WhenAll(numbers.Select(operation)).ConfigureAwait(false));
+            foreach (var page in await Task.WhenAll(numbers.Select(operation)).ConfigureAwait(false))
+            {
+                take?.Invoke(page);
+            }
         }
-
-        return pages;
     }
 
     private async Task DeletePagesAsync(SnapshotEntry entry, CancellationToken cancellationToken)
@@ -226,5 +214,5 @@ internal sealed partial class SnapshotStore(SiloContext silo, ILocalSiloDetails 
     }
 
     [LoggerMessage(1, LogLevel.Debug, "Writing a snapshot of {Bytes} bytes")]
-    private static partial void LogWriting(ILogger log, int bytes);
+    private static partial void LogWriting(ILogger log, long bytes);
 }

@@ -8,8 +8,9 @@ namespace Throttle.Grains.Snapshots;
 /// Holds the rows of snapshots until they are claimed. If the memory does not suffice, the start thus fails while they are still valid.
 /// </summary>
 /// <param name="serializer">Reads and packs rows.</param>
+/// <param name="spill">Holds packed rows.</param>
 /// <param name="memoryBytes">The memory for buckets.</param>
-internal sealed class UnpackedSnapshots(Serializer serializer, long memoryBytes)
+internal sealed class UnpackedSnapshots(Serializer serializer, SpillFile spill, long memoryBytes)
 {
     // A row as it travels, without its key and its state.
     private const int BytesOfItem = 500;
@@ -19,7 +20,7 @@ internal sealed class UnpackedSnapshots(Serializer serializer, long memoryBytes)
     private long _packedBytes;
 
     /// <exception cref="InsufficientMemoryException">The rows do not fit, even though they are packed.</exception>
-    public async Task AddAsync(SnapshotEntry entry, byte[] bytes, long now)
+    public async Task AddAsync(SnapshotEntry entry, SnapshotBytes bytes, long now)
     {
         await PackedShards.UnpackAsync(bytes, serializer, entry.StoredAt, now, Add).ConfigureAwait(false);
         if (_packedBytes > memoryBytes)
@@ -37,6 +38,9 @@ internal sealed class UnpackedSnapshots(Serializer serializer, long memoryBytes)
         }
     }
 
+    /// <summary>Forgets the rows that have not been passed on.</summary>
+    public void Release() => MoveTo(static (_, _, packs) => Array.ForEach(packs, pack => pack.Release()));
+
     private void Add(int shard, ShardPage page)
     {
         var bytes = page.Items.Sum(item => BytesOfItem + (sizeof(char) * item.Key.Length) + (long)(item.Bucket?.Size ?? 0));
@@ -46,8 +50,8 @@ internal sealed class UnpackedSnapshots(Serializer serializer, long memoryBytes)
             return;
         }
 
-        var packs = PackedRows.Pack(page.Items, serializer);
-        Interlocked.Add(ref _packedBytes, packs.Sum(pack => pack.Bytes));
+        var packs = PackedRows.Pack(page.Items, serializer, spill);
+        Interlocked.Add(ref _packedBytes, packs.Sum(pack => pack.BytesInMemory));
         _shards.Enqueue((shard, page with { Items = [] }, packs));
     }
 }

@@ -33,6 +33,20 @@ public sealed class FullSiloTests
     }
 
     [Fact]
+    public async Task Restarts_WithMoreRowsThanFitEvenCompressed_KeepEveryCount()
+    {
+        await FillAndStopAsync();
+
+        for (var start = 0; start < 2; start++)
+        {
+            await using var cluster = await ThrottleCluster.StartAsync(Small(MemoryBytes / 3));
+            await AssertOneLeftAsync(cluster);
+            await cluster.Host.StopClusterClientAsync();
+            await cluster.Host.StopSiloAsync(cluster.Silos[0]);
+        }
+    }
+
+    [Fact]
     public async Task Start_WithMoreBucketsThanItsMaximum_KeepsEveryCount()
     {
         await FillAndStopAsync();

@@ -244,9 +244,10 @@ public sealed class SnapshotTests
     [Fact]
     public async Task Unpack_BytesOfFormat4_GivesTheBucket()
     {
-        var bytes = Convert.FromBase64String(
+        using var bytes = new SnapshotBytes(new(mostInMemory: 0));
+        bytes.Append(Convert.FromBase64String(
             "iAAAAHgBAoybm4Ghn4GBQeEFA6MiA7PiCwfO/ILUPEf2xLw8xRcKLxzEi3MyUzLz0nVz8tMVGVgZRRMY3A4rP1B88MDRmYWB"
-            + "4fbMKntDTkYGGIDwmaHcRJBaRsaDjCAMIhlZGZkPgvkgEUbGB4ycjQxu8/aCDWF88EDxBQMrI+ODB/////8PAM9AKbw=");
+            + "4fbMKntDTkYGGIDwmaHcRJBaRsaDjCAMIhlZGZkPgvkgEUbGB4ycjQxu8/aCDWF88EDxBQMrI+ODB/////8PAM9AKbw="));
         await using var services = new ServiceCollection().AddSerializer().BuildServiceProvider();
         var now = _setup.Start.UtcTicks;
         var pages = new Dictionary<int, ShardPage>();
