@@ -66,7 +66,9 @@ internal static class RuleCommands
         session.Writer.Integer(CallOutcomes.FailureOf(state) is { } failure ? throw Failed(failure, id: null) : DecisionReply.MillisecondsUp(state.RetryAfter));
     }
 
-    /// <summary><c>THROTTLE.RETURN rule key [cost] [AT seconds] [ID id]</c>, <c>ATTR … [COST n] [AT seconds] [ID id]</c>, or <c>LEASE lease</c>.</summary>
+    /// <summary>
+    /// <c>THROTTLE.RETURN rule key [cost] [AT seconds] [ID id]</c>, <c>ATTR … [COST n] [AT seconds] [ID id]</c>, or <c>LEASE lease</c>.
+    /// </summary>
     /// <remarks>The first two forms can end with <c>PAID-BY rule</c>.</remarks>
     public static async ValueTask ReturnAsync(RedisSession session)
     {

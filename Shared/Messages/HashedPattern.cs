@@ -130,7 +130,8 @@ internal sealed partial class HashedPattern
     /// <param name="Hash">The hash.</param>
     private readonly record struct HashedText(int Length, int Sum, string Hash)
     {
-        public static HashedText Of(Match written) => new(NumberOf(written.Groups[1]), NumberOf(written.Groups[2]), written.Groups[3].Value);
+        public static HashedText Of(Match written) =>
+            new(NumberOf(written.Groups[1]), NumberOf(written.Groups[2]), written.Groups[3].Value);
 
         private static int NumberOf(Group digits) => int.Parse(digits.ValueSpan, CultureInfo.InvariantCulture);
     }
