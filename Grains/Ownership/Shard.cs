@@ -14,7 +14,7 @@ internal sealed class Shard(int number, OwnedBuckets owned)
     private readonly Lock _gate = new();
     private readonly Lock _adding = new();
 
-    // The rows without room. While the shard is closed, they belong to its parcel.
+    // The rows without room. While the shard is closed, they belong to its parcel, which has none of their keys.
     private readonly ShardOverflow _overflow = new(number, owned);
 
     private volatile ShardState _state;
@@ -112,8 +112,9 @@ internal sealed class Shard(int number, OwnedBuckets owned)
             }
 
             _hasKeys = true;
-            if (PackedCount > 0 && _overflow.TryUnpack(table, key))
+            if (PackedCount > 0 && _overflow.TryUnpack(table, key, out var isUnreadable))
             {
+                LostAt = isUnreadable ? owned.Clock.Now : LostAt;
                 Volatile.Write(ref _lastMove, owned.Shards.CountMove());
                 return false;
             }
@@ -136,8 +137,7 @@ internal sealed class Shard(int number, OwnedBuckets owned)
                     return 0;
                 }
 
-                var now = owned.Clock.Now;
-                var items = _overflow.Take(pack => pack.EndsAt <= now || owned.TableOf(pack.Owner).HasRoomForRow);
+                var items = TakePacksWithRoom();
                 Place(items);
                 var packed = _overflow.PackExcess(overfull);
                 if (packed > 0)
@@ -243,6 +243,11 @@ internal sealed class Shard(int number, OwnedBuckets owned)
                 return false;
             }
 
+            if (page.Items.Length > 0)
+            {
+                UnpackIntoParcel();
+            }
+
             _parcel ??= new();
             _parcel.Seal ??= page.Seal;
             Array.ForEach(page.Items, _parcel.Add);
@@ -252,15 +257,21 @@ internal sealed class Shard(int number, OwnedBuckets owned)
 
     /// <summary>Puts rows of a snapshot into the parcel, before any opening has begun to collect.</summary>
     /// <param name="page">The seal, and rows.</param>
-    /// <param name="packs">Further rows.</param>
+    /// <param name="packs">Further rows, none of which a timer must wake.</param>
     public void Restore(ShardPage page, params PackedRows[] packs)
     {
         lock (_gate)
         {
+            var mayRepeatKeys = HasBuckets;
             TryReceive(_claim, page);
             lock (_adding)
             {
                 _overflow.Add(packs);
+            }
+
+            if (mayRepeatKeys)
+            {
+                UnpackIntoParcel();
             }
         }
     }
@@ -279,7 +290,7 @@ internal sealed class Shard(int number, OwnedBuckets owned)
             }
 
             // Only on a silo that runs alone is a shard opened twice.
-            if (_parcel is not null || _state != ShardState.Open)
+            if (_parcel is not null && _hasKeys)
             {
                 UnpackIntoParcel();
             }
@@ -287,11 +298,12 @@ internal sealed class Shard(int number, OwnedBuckets owned)
             if (!_isWhole)
             {
                 // The clock may have been set back while no silo ran.
-                LostAt = _parcel is { IsWhole: true } ? Math.Min(_parcel.Seal!.LostAt, owned.Clock.Now) : latestLoss;
+                LostAt = _parcel?.IsWholeWith(PackedCount) == true ? Math.Min(_parcel.Seal!.LostAt, owned.Clock.Now) : latestLoss;
                 _isWhole = true;
             }
 
-            var items = Place(_parcel?.Items ?? []);
+            // Packing the others again would keep the first calls after a start waiting.
+            var items = Place([.. _parcel?.Items ?? [], .. TakePacksWithRoom()]);
             (_parcel, _leaving, _state) = (null, null, ShardState.Open);
             Signal();
             return items;
@@ -344,6 +356,15 @@ internal sealed class Shard(int number, OwnedBuckets owned)
             LostAt = isAnyUnreadable ? owned.Clock.Now : LostAt;
             Volatile.Write(ref _lastMove, owned.Shards.CountMove());
             return placed;
+        }
+    }
+
+    /// <summary>Removes the packs that have ended, or whose rules have room, and returns their rows.</summary>
+    private List<ShardItem> TakePacksWithRoom()
+    {
+        lock (_adding)
+        {
+            return _overflow.Take(pack => pack.EndsAt <= owned.Clock.Now || owned.TableOf(pack.Owner).HasRoomForRow);
         }
     }
 

@@ -74,9 +74,13 @@ internal sealed class ShardOverflow(int number, OwnedBuckets owned)
     }
 
     /// <summary>Gives a packed key its row. If its rule has no room, another row of the shard is packed in its place.</summary>
+    /// <param name="table">The table of the key.</param>
+    /// <param name="key">The key.</param>
+    /// <param name="isUnreadable">Whether this version could not read the row, so that it is lost.</param>
     /// <returns>Whether the key was packed.</returns>
-    public bool TryUnpack(BucketTable table, string key)
+    public bool TryUnpack(BucketTable table, string key, out bool isUnreadable)
     {
+        isUnreadable = false;
         var others = Take(pack => pack.MayHave(table.Owner, key));
         var item = others.Find(other => other.Key == key);
         if (item is not null)
@@ -87,7 +91,9 @@ internal sealed class ShardOverflow(int number, OwnedBuckets owned)
                 others.Add(quiet);
             }
 
-            if (owned.Reader.TryReadRow(item) is { } row)
+            var row = owned.Reader.TryReadRow(item);
+            isUnreadable = row is null;
+            if (row is not null)
             {
                 table.AddRow(key, row);
             }

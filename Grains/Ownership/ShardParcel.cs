@@ -13,8 +13,9 @@ internal sealed class ShardParcel
 
     public ShardSeal? Seal { get; set; }
 
-    /// <summary>Whether the parcel has all rows with which the shard has closed. A lost silo may have taken some.</summary>
-    public bool IsWhole => _items.Count == Seal?.Rows;
+    /// <summary>Whether the shard has all rows with which it has closed. A lost silo may have taken some.</summary>
+    /// <param name="packed">The number of its further rows, outside of the parcel.</param>
+    public bool IsWholeWith(int packed) => _items.Count + packed == Seal?.Rows;
 
     /// <summary>Adds a row. A row that comes twice has the same state, because it answers nowhere before all copies but one are deleted.</summary>
     public void Add(ShardItem item) => _items[(item.Owner, item.Key)] = item;

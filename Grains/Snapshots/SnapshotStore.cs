@@ -49,7 +49,8 @@ internal sealed partial class SnapshotStore(SiloContext silo, ILocalSiloDetails 
 
     /// <summary>Writes the pages of a snapshot, which is not valid yet.</summary>
     /// <exception cref="IOException">Other silos have counted this one as lost, and have gone on.</exception>
-    public async Task<SnapshotEntry> WriteAsync(SnapshotBytes packed, long rulesVersion, bool hasQueues, CancellationToken cancellationToken)
+    public async Task<SnapshotEntry> WriteAsync(
+        SnapshotBytes packed, long rulesVersion, bool hasQueues, CancellationToken cancellationToken)
     {
         var pages = (int)((packed.Length + PageBytes - 1) / PageBytes);
         var entry = new SnapshotEntry(Self, packed.Hash, pages, silo.Clock.Now, rulesVersion) { HasQueues = hasQueues };

@@ -50,8 +50,8 @@ internal sealed class UnpackedSnapshots(Serializer serializer, SpillFile spill, 
             return;
         }
 
-        var packs = PackedRows.Pack(page.Items, serializer, spill);
+        var packs = PackedRows.Pack(page.Items.Where(item => !item.NeedsGrain), serializer, spill);
         Interlocked.Add(ref _packedBytes, packs.Sum(pack => pack.BytesInMemory));
-        _shards.Enqueue((shard, page with { Items = [] }, packs));
+        _shards.Enqueue((shard, page with { Items = Array.FindAll(page.Items, item => item.NeedsGrain) }, packs));
     }
 }

@@ -109,6 +109,33 @@ public sealed class FullSiloTests
         Assert.Null(services.GetRequiredService<SiloHealth>().Warning);
     }
 
+    [Theory]
+    [InlineData(1, 0, true)]
+    [InlineData(2, 0, true)]
+    [InlineData(1, 1, false)]
+    [InlineData(2, 2, false)]
+    public async Task Shard_RestoredFromPacks_IsWholeOnlyWithEachRowOfItsSeal(int copies, int missing, bool isWhole)
+    {
+        const long LatestLoss = 7;
+        await FillAndStopAsync();
+        await using var cluster = await ThrottleCluster.StartAsync(Small(MemoryBytes));
+        await AssertOneLeftAsync(cluster);
+        var owned = cluster.Silos[0].ServiceProvider.GetRequiredService<OwnedBuckets>();
+        var rows = owned.Shards.All.SelectMany(any => any.Parcel).Take(2).ToArray();
+        var shard = new Shard(0, owned);
+        shard.Start(ShardState.Closed);
+
+        for (var copy = 0; copy < copies; copy++)
+        {
+            shard.Restore(new(0, [], new(rows.Length + missing, LostAt: 0)), PackedRows.Pack(rows, owned.Serializer, owned.Spill));
+        }
+
+        var placed = shard.TryOpen(claim: null, LatestLoss)!;
+
+        Assert.Equal(isWhole ? 0 : LatestLoss, shard.LostAt);
+        Assert.Equal(2, placed.Count + shard.PackedCount);
+    }
+
     [Fact]
     public async Task Start_WithFarTooLittleMemory_FailsAndKeepsTheSnapshots()
     {
