@@ -230,6 +230,9 @@ internal sealed class Cluster
         silo.Crash();
     }
 
+    /// <summary>The instant at which a silo last became active.</summary>
+    public long LatestJoinAt { get; private set; }
+
     /// <summary>Whether a new silo could write its row, and would reach all active ones. Orleans lets no other one join.</summary>
     public bool MayJoin(string machine) =>
         !Network.LacksStorage(machine) && !Alive.Any(other => Network.IsBroken(machine, other.Name));
@@ -303,6 +306,7 @@ internal sealed class Cluster
         }
 
         row.Status = status;
+        LatestJoinAt = status == SiloStatus.Active ? Timeline.Now : LatestJoinAt;
         if (silo.IsAlive)
         {
             row.IAmAliveTime = silo.Clock.GetUtcNow().UtcDateTime;
@@ -365,7 +369,9 @@ internal sealed class Cluster
         var members = Alive.Where(silo => Members.GetSiloStatus(silo.Address) == SiloStatus.Active && !Network.IsCutOff(silo)).ToArray();
         if (members is [var first, var second] && !Network.AreConnected(first, second))
         {
+            // It still reaches the store, so it reads of its death there.
             CutOff(second);
+            Timeline.Add(Timeline.Now + FoundByProbes.Most + HeartbeatTicks, $"{second} reads its row", () => Reconnect(second));
         }
 
         LookAtLink(one, other);

@@ -12,6 +12,14 @@ internal sealed record ExpectAnswers(long At, Expected Expected) : Step(At)
 
     public override bool Do(Run run)
     {
+        // Nobody probes the link to a silo before that has joined.
+        var knownAt = run.Cluster.LatestJoinAt + PartialFaults.UntilKnown;
+        if (Expected == Expected.QuickAnswers && knownAt > At)
+        {
+            run.Cluster.Timeline.Add(knownAt, $"{this}", () => (this with { At = knownAt }).Do(run));
+            return true;
+        }
+
         string[] callers = Expected == Expected.QuickAnswers ? Story.Silos : [.. Story.Silos, .. Story.Programs];
         var ready = callers.Select(run.Ready).OfType<Node>().ToArray();
         if (!ready.OfType<Silo>().Any())

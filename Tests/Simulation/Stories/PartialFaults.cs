@@ -8,10 +8,10 @@ internal static class PartialFaults
     /// <summary>Twice the detection time.</summary>
     public const long RecoveryTicks = 30 * Second;
 
-    private const long Second = TimeSpan.TicksPerSecond;
+    /// <summary>One call times out, and one probe.</summary>
+    public const long UntilKnown = 5 * Second;
 
-    // One call times out, and one probe.
-    private const long UntilKnown = 5 * Second;
+    private const long Second = TimeSpan.TicksPerSecond;
 
     /// <param name="fate">Chooses the fault.</param>
     /// <param name="isAlone">Whether the story has no other fault, so that the recovery can be checked.</param>
