@@ -76,8 +76,16 @@ internal abstract class BucketGrain : IGrainBase, IBucketGrain, IErasableGrain, 
         return reply;
     }
 
-    public ValueTask<bool> LeaveAsync(Guid ticket, CancellationToken cancellationToken) =>
-        new(Owner.WaitQueue?.Find(ticket) is { } place && Owner.WaitQueue.Leave(place));
+    public async ValueTask<bool> LeaveAsync(Guid ticket, CancellationToken cancellationToken)
+    {
+        // In an outage, callers find out with this call whether the bucket can answer. Without the rules, it cannot.
+        if (!Context.Silo.Rules.Ready.IsCompleted)
+        {
+            await Context.Silo.WaitForRulesAsync(cancellationToken);
+        }
+
+        return Owner.WaitQueue?.Find(ticket) is { } place && Owner.WaitQueue.Leave(place);
+    }
 
     public async Task EraseAsync(string value, string? attribute, string[][]? formerKeys)
     {
