@@ -176,6 +176,7 @@ public static class ThrottleSiloBuilderExtensions
         services.TryAddSingleton(CreateOverHosts<SiloAgents>);
         services.TryAddSingleton<IRuleVersions>(provider => provider.GetRequiredService<SiloAgents>());
         services.TryAddSingleton<FailedStart>();
+        services.TryAddSingleton<FaultyStart>();
         GuardedLifecycle.AddTo(services);
         services.TryAddSingleton<SiloLife>();
         services.TryAddSingleton(new SiloFormat(ClusterFormat.Latest));

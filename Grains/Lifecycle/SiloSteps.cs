@@ -123,7 +123,7 @@ internal sealed class SiloSteps(IServiceProvider services) : ILifecycleParticipa
             steps.Start<SiloRestore>(Active, (restore, token) => restore.StartAsync(token));
         }
 
-        steps.Start<ClusterRules>(Active, (rules, token) => rules.StartInTimeAsync(source.FirstRules, token));
+        steps.Start<ClusterRules>(Active, (rules, token) => Get<FaultyStart>().WaitAsync(rules.StartInTimeAsync(source.FirstRules, token)));
         steps.Start<IdleBuckets>(Active, idle => idle.Start());
         steps.Start<LongTail>(Active, tail => tail.Start());
         steps.Start<RowSweep>(WithRules, sweep => sweep.Start());

@@ -44,12 +44,16 @@ internal sealed partial class FaultWatch(
     private readonly TimeProvider _time = clock?.Time ?? TimeProvider.System;
     private readonly TimeSpan _round = Timeouts.OfStep(options.Value.ProbeTimeout, clock?.Time);
     private readonly BackgroundLoops _loops = new(clock?.Time ?? TimeProvider.System, log, life.Draining);
+    private readonly TaskCompletionSource<SiloFault> _unhealthy = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private bool _hasStoreFailed;
     private int _storeRoundsLeft = StoreRounds;
     private int _linkRounds;
 
     /// <summary>The fault; null if there is none. A server keeps it until it has ended.</summary>
     public SiloFault? Fault { get; private set; }
+
+    /// <summary>Completes with the first fault of an application's silo. That of a server never does.</summary>
+    public Task<SiloFault> Unhealthy => _unhealthy.Task;
 
     /// <summary>An application's own provider is probed only by its health check.</summary>
     private bool IsStoreInDoubt => _hasStoreFailed || probe.IsInDoubt || (store is null ? server is not null : store.Problem is not null);
@@ -177,12 +181,15 @@ internal sealed partial class FaultWatch(
             : "It hands its buckets over and stops";
         var cause = fault.Reason == FailureReason.Storage ? store?.Problem : $"It cannot reach {string.Join(", ", links.Unreachable)}.";
         LogFault(log, $"{fault.Sentence} {cause}".TrimEnd(), outcome);
-        if (server is not null)
+        if (server is null)
         {
-            // The shards need not wait for the drain of the requests.
-            rebalancer.HandOverAsync(life.Draining).Ignore();
-            server.Stop();
+            _unhealthy.TrySetResult(fault);
+            return;
         }
+
+        // The shards need not wait for the drain of the requests.
+        rebalancer.HandOverAsync(life.Draining).Ignore();
+        server.Stop();
     }
 
     [LoggerMessage(1, LogLevel.Error, "{Fault} {Outcome}")]

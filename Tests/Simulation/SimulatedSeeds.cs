@@ -11,7 +11,7 @@ public sealed partial class SimulatedSeeds : IAsyncLifetime
     [
         .. Enumerable.Range(1, 100),
         119, 121, 123, 453, 827, 867, 100128, 100214, 400074, 400912, 500188, 500299, 1340004, 1450050, 1450547, 1460144,
-        1960006, 1960146, 1961154, 2070014, 2070091, 2070220,
+        1960006, 1960146, 1961154, 1962026, 1962156, 2070014, 2070091, 2070220,
     ];
 
     private readonly Dictionary<int, string> _reports = [];

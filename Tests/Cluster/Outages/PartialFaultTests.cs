@@ -9,6 +9,7 @@ using Throttle.Core.Queues;
 using Throttle.Core.Rules;
 using Throttle.Core.Usage;
 using Throttle.Grains;
+using Throttle.Grains.Interfaces;
 using Throttle.Grains.Membership;
 using Throttle.Grains.Outages;
 using Throttle.Tests.Cluster.Guest;
@@ -91,6 +92,51 @@ public sealed class PartialFaultTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Link_KeepsAStartingSiloFromTheRules_ItsStartFailsAndNothingIsLost()
+    {
+        var other = _app.Silos[0];
+        var throttle = other.ServiceProvider.GetRequiredService<IThrottle>();
+        for (var user = 0; user < Users; user++)
+        {
+            await throttle.AcquireAsync(new([("user", $"{user}")], 3));
+        }
+
+        var asked = new TaskCompletionSource<IServiceProvider>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var starting = _app.StartAsync(silo =>
+        {
+            Configure(silo);
+            silo.Services.AddSingleton<IOutgoingGrainCallFilter>(services => new CallFilter(call => LoseRules(services, call)));
+        });
+        var newcomer = await asked.Task;
+        var address = newcomer.GetRequiredService<ILocalSiloDetails>().SiloAddress;
+        _brokenLinks[(address, other.SiloAddress)] = true;
+        var watch = newcomer.GetRequiredService<FaultWatch>();
+        for (var round = 0; round < EnoughRounds && watch.Fault is null; round++)
+        {
+            await RunRoundAsync([other.ServiceProvider, _app.Silos[1].ServiceProvider, _app.Silos[2].ServiceProvider, newcomer]);
+        }
+
+        Assert.Contains(SiloFault.OfLinks.Sentence, $"{await Assert.ThrowsAnyAsync<Exception>(() => starting)}");
+        for (var user = 0; user < Users; user++)
+        {
+            Assert.Equal(2, (await throttle.PeekAsync(new([("user", $"{user}")], 0))).Remaining);
+        }
+
+        Assert.Equal(0, other.ServiceProvider.GetRequiredService<ClusterLosses>().LatestLoss);
+
+        Task LoseRules(IServiceProvider services, IOutgoingGrainCallContext call)
+        {
+            if (call.InterfaceMethod.DeclaringType != typeof(IRuleGrain))
+            {
+                return call.Invoke();
+            }
+
+            asked.TrySetResult(services);
+            throw new TimeoutException("The link is broken.");
+        }
+    }
+
+    [Fact]
     public async Task Silo_IsSilentForAll_NoOtherOneIsUnhealthy()
     {
         BreakLink(_app.Silos[0], _app.Silos[1]);
@@ -160,6 +206,15 @@ public sealed class PartialFaultTests : IAsyncLifetime
         return report.Entries["throttle"];
     }
 
+    private static async Task RunRoundAsync(IEnumerable<IServiceProvider> silos)
+    {
+        foreach (var services in silos)
+        {
+            await services.GetRequiredService<FaultWatch>().LookAsync();
+            await services.GetRequiredService<PeerLinks>().Asking;
+        }
+    }
+
     private async Task<InProcessSiloHandle[]> FindUnhealthyAsync()
     {
         var reports = await Task.WhenAll(_app.Silos.Select(CheckAsync));
@@ -176,11 +231,7 @@ public sealed class PartialFaultTests : IAsyncLifetime
     {
         for (var round = 0; round < count; round++)
         {
-            foreach (var services in _app.Silos.Select(silo => silo.ServiceProvider))
-            {
-                await services.GetRequiredService<FaultWatch>().LookAsync();
-                await services.GetRequiredService<PeerLinks>().Asking;
-            }
+            await RunRoundAsync(_app.Silos.Select(silo => silo.ServiceProvider));
         }
     }
 

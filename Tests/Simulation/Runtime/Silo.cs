@@ -6,6 +6,7 @@ using Orleans.Placement;
 using Orleans.Runtime.Placement;
 using Throttle.Grains;
 using Throttle.Grains.Membership;
+using Throttle.Grains.Outages;
 using Throttle.Grains.Shards;
 using Throttle.Grains.Snapshots;
 
@@ -19,6 +20,7 @@ internal sealed class Silo : Node, IGrainContextAccessor, IPlacementContext
     private static readonly TimeSpan ShutdownPatience = TimeSpan.FromSeconds(20);
     private readonly Dictionary<GrainId, Activation> _activations = [];
     private bool _isReady;
+    private bool _hasFailedToStart;
 
     public Silo(Cluster cluster, string name, int number)
         : base(cluster, name)
@@ -82,6 +84,12 @@ internal sealed class Silo : Node, IGrainContextAccessor, IPlacementContext
         {
             return;
         }
+        catch (OrleansConfigurationException) when (Get<FaultWatch>().Unhealthy.IsCompleted)
+        {
+            _hasFailedToStart = true;
+            Cluster.Leave(this);
+            return;
+        }
 
         NoteDeathsOfFirstStart();
         _isReady = !IsStopping;
@@ -92,7 +100,7 @@ internal sealed class Silo : Node, IGrainContextAccessor, IPlacementContext
     public async Task StopAsync()
     {
         (_isReady, IsStopping) = (false, true);
-        using var patience = new CancellationTokenSource(ShutdownPatience, Clock);
+        using var patience = new CancellationTokenSource(_hasFailedToStart ? TimeSpan.Zero : ShutdownPatience, Clock);
         foreach (var service in Services.GetServices<IHostedService>())
         {
             await service.StopAsync(patience.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
