@@ -25,6 +25,8 @@ internal sealed class OpenCalls(Node node)
         return await call.Answer.Task.ConfigureAwait(false);
     }
 
+    public bool IsOpen(GrainCall call) => _open.ContainsKey(call.Number);
+
     /// <summary>Receives an answer. An answer that comes too late is dropped.</summary>
     public void End(GrainCall call, Response response)
     {

@@ -50,7 +50,11 @@ internal sealed class Router(Cluster cluster)
 
         void Arrive()
         {
-            cluster.HearAnswer(silo, call);
+            if (call.Caller.Calls.IsOpen(call))
+            {
+                cluster.HearAnswer(silo, call);
+            }
+
             call.Caller.Calls.End(call, Wire.Read<Response>(bytes));
         }
     }
