@@ -56,7 +56,7 @@ internal sealed class OpCalls(ClusterRules rules, GrainCalls calls, PendingRetur
     private async ValueTask<Answer<long>> WithdrawAsync(KnownBucket bucket, BucketCall call, WithdrawOp op)
     {
         var answer = await SendAsync(bucket, call, op, CancellationToken.None).ConfigureAwait(false);
-        if (answer.Error is not null && call.Rule.IsPersisted())
+        if (answer.Error is not null && (call.Rule.IsPersisted() || LateGrants.IsWorthReturning(call)))
         {
             owed.WithdrawLater(bucket, call, op);
         }

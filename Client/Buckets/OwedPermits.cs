@@ -5,6 +5,7 @@ using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Budgets;
 using Throttle.Core.Engine;
 using Throttle.Core.Failures;
+using Throttle.Core.Rules;
 using Throttle.Grains.Interfaces.Operations;
 
 namespace Throttle.Client.Buckets;
@@ -58,8 +59,11 @@ internal sealed partial class OwedPermits(GrainCalls calls, PendingReturns pendi
     /// <summary>Repeats a withdrawal that has failed.</summary>
     public void WithdrawLater(KnownBucket bucket, BucketCall call, WithdrawOp op)
     {
+        // Counts in memory leave room for those that are stored.
+        var most = call.Rule.IsPersisted() ? MaxWithdrawals : MaxWithdrawals / 2;
+
         // A refused request has certainly paid, and only those from the start of an outage get here.
-        if (op.Cause != WithdrawCause.Refused && Volatile.Read(ref _withdrawals) >= MaxWithdrawals)
+        if (op.Cause != WithdrawCause.Refused && Volatile.Read(ref _withdrawals) >= most)
         {
             _notWithdrawn.Tell(FailureReason.Overloaded, call.Rule.Id, TooMany);
             return;

@@ -30,6 +30,7 @@ public sealed class LateWithdrawalTests : IAsyncLifetime
             {
                 Plans = new("plan", [new("pro", LimitBy.FixedWindow("pro", 5_000, "1d").Limit)]),
             },
+            LimitBy.SlidingLog("daily", 100, "1d", "team") with { Durability = Durability.Memory },
             LimitBy.Credits("small", 1, 1, "small"),
         ],
         Services = services => new CallFilter(InvokeAsync).AddTo(services),
@@ -77,6 +78,19 @@ public sealed class LateWithdrawalTests : IAsyncLifetime
         await Services.GetRequiredService<PendingReturns>().StopAsync(CancellationToken.None);
 
         Assert.Equal(100, await ReadBalanceAsync());
+    }
+
+    [Fact]
+    public async Task Withdrawal_FromAQuotaInMemory_IsRepeatedToo()
+    {
+        _isDown = true;
+        await Services.GetRequiredService<IThrottle>().AcquireAsync(new([("team", "1"), ("small", "1")], 30) { Id = new("order") });
+        Assert.Equal(70, (await _cluster.Throttle.InspectAsync("daily", "1"))!.Value.Limiter.Remaining);
+
+        _isDown = false;
+        await Services.GetRequiredService<PendingReturns>().StopAsync(CancellationToken.None);
+
+        Assert.Equal(100, (await _cluster.Throttle.InspectAsync("daily", "1"))!.Value.Limiter.Remaining);
     }
 
     [Fact]
