@@ -12,6 +12,10 @@ internal sealed class GrantRouter
 {
     private readonly LocalGrants _grants = new();
 
+    /// <summary>Whether a refund names an id that the bucket in this process has answered.</summary>
+    public static bool KnowsRequest(LocalBuckets local, in BucketCall call, RefundOp refund) =>
+        refund.Request != default && local.Run(call, new FindRequestOp(refund.Request, refund.Id)).Value.State is not null;
+
     public void AddLocal(in BucketCall call, in Grant grant) => _grants.Add(call, grant);
 
     /// <inheritdoc cref="LocalGrants.HasAnyAt"/>
@@ -63,8 +67,7 @@ internal sealed class GrantRouter
     /// <summary>Returns the grant of a refund if the bucket in this process has made it; otherwise null.</summary>
     private Grant? FindOwnGrant(LocalBuckets local, in BucketCall call, RefundOp refund)
     {
-        var find = refund.Request == default ? null : new FindRequestOp(refund.Request, refund.Id);
-        if (find is not null && local.Run(call, find).Value.State is not null)
+        if (KnowsRequest(local, call, refund))
         {
             return refund.Grant;
         }
@@ -76,6 +79,6 @@ internal sealed class GrantRouter
 
         // In doubt, a key first gives back what it got beyond the real limit.
         var level = local.Run(call, new PeekOp(0)).Value;
-        return find is null && level.Remaining < level.Limit ? refund.Grant : null;
+        return refund.Request == default && level.Remaining < level.Limit ? refund.Grant : null;
     }
 }

@@ -266,6 +266,28 @@ public sealed class FallbackBucketsTests : IDisposable
         Assert.Equal(6, kept);
     }
 
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public async Task Request_RepeatedAcrossAnOutage_IsRefundedToTheRealBucket(bool isLocalFirst, bool isDated)
+    {
+        var request = Ann with { Id = new("one") { IsOfRefund = true } };
+        var answers = new List<Decision>();
+        foreach (var isCut in (bool[])[isLocalFirst, !isLocalFirst])
+        {
+            _link.IsCut = isCut;
+            answers.Add(await _throttle.AcquireAsync(request));
+            _time.Advance(TimeSpan.FromSeconds(5));
+        }
+
+        _link.IsCut = false;
+        await _throttle.ReturnAsync(request, isDated ? answers.Single(answer => !answer.IsLocal).At : null);
+
+        Assert.Equal(3, (await _real.PeekAsync(Ann with { Cost = 0 })).Remaining);
+    }
+
     [Fact]
     public async Task LocalPermits_RefundedInTheOutage_NeedNoRealBucket()
     {
