@@ -32,7 +32,8 @@ internal sealed class FailClosedRules
         (Tag, _matches) = (message.Tag, new(MaxMatches));
         _rules = message.Rules.ToDictionary(one => one.Rule, one => (RuleTerms.Parse(one.Rule, one.Terms), one), StringComparer.Ordinal);
         _whole = message.Whole ? new(message.Rules.Select(one => _rules[one.Rule].Rule)) : null;
-        _local = _whole ?? new(message.LocalRules.Select(one => RuleTerms.Parse(one.Rule, one.Terms)));
+        var local = _whole?.Rules ?? message.LocalRules.Select(one => RuleTerms.Parse(one.Rule, one.Terms));
+        _local = new(local.Select(rule => IsOpenBlock(rule) ? rule with { InsteadOf = [] } : rule));
         _hashed = new(message.LocalRules);
         CountedLocally = [.. _local.Rules.Where(Counts).Select(rule => rule with { InsteadOf = [] })];
     }
@@ -65,8 +66,15 @@ internal sealed class FailClosedRules
     }
 
     /// <summary>Returns a rule that refuses the request in an outage; null if none is known.</summary>
-    public Rule? Find(ThrottleRequest request) =>
-        RulesOf(request).FirstOrDefault(rule => _whole is null ? rule.OnError == OnError.Deny : Denies(rule));
+    public Rule? Find(ThrottleRequest request)
+    {
+        if (_whole is not null)
+        {
+            return RulesOf(_whole, request).FirstOrDefault(Denies);
+        }
+
+        return LearnedRulesOf(request).FirstOrDefault() ?? RulesOf(_local, request).FirstOrDefault(Denies);
+    }
 
     /// <summary>Returns a request that names those of its rules that count in this process; null if none is known.</summary>
     public ThrottleRequest? FindLocal(ThrottleRequest request)
@@ -74,8 +82,7 @@ internal sealed class FailClosedRules
         ThrottleRequest[] parts =
         [
             .. from part in request.Split()
-               from index in MatchesOf(_local, part with { Attributes = _hashed.AddTo(part.Attributes) })
-               let rule = VariantOf(_local, index, part)
+               from rule in RulesOf(_local, part)
                where Counts(rule)
                select part with { Rule = rule.Id, Id = request.Id, MaxWait = request.MaxWait },
         ];
@@ -84,13 +91,17 @@ internal sealed class FailClosedRules
 
     private static bool Counts(Rule rule) => rule is { OnError: OnError.Local, Mode: RuleMode.Enforce };
 
-    private IEnumerable<Rule> RulesOf(ThrottleRequest request)
-    {
-        if (_whole is { } set)
-        {
-            return MatchesOf(set, request).Select(index => VariantOf(set, index, request));
-        }
+    /// <summary>Such a block fails open. Its callers must then not get more than the others.</summary>
+    private static bool IsOpenBlock(Rule rule) => rule is { OnError: OnError.Allow, Limit: BlockSpec };
 
+    private IEnumerable<Rule> RulesOf(RuleSet set, ThrottleRequest request)
+    {
+        var matches = MatchesOf(set, request with { Attributes = _hashed.AddTo(request.Attributes) });
+        return matches.Select(index => VariantOf(set, index, request));
+    }
+
+    private IEnumerable<Rule> LearnedRulesOf(ThrottleRequest request)
+    {
         if (request.Rule is { } named)
         {
             return _rules.TryGetValue(named, out var only) ? [only.Rule] : [];

@@ -15,16 +15,29 @@ internal sealed class HashedConditions(IEnumerable<Wire.FailClosedRule> rules)
            select (condition, patterns.ToArray()),
     ];
 
-    /// <summary>Returns the attributes of a request, with the result of each condition under its name.</summary>
+    /// <summary>Returns the attributes of a request with the result of each condition. A matching alias gives an alias of that.</summary>
     public Attributes AddTo(in Attributes attributes)
     {
-        var results = new List<(string Name, string Value)>();
-        foreach (var (source, patterns) in _conditions)
+        if (_conditions.Length == 0)
         {
-            var isMatch = attributes.Find(source.Attribute) is { } value && Array.Exists(patterns, pattern => pattern.IsMatch(value));
-            results.Add((source.Name, isMatch ? HashedPattern.Matched : "none"));
+            return attributes;
         }
 
-        return results.Count == 0 ? attributes : attributes.Behind([.. results]);
+        var results = new List<(string Name, string Value)>();
+        var given = attributes.Aliases.ToArray();
+        var aliases = given.ToList();
+        foreach (var (source, patterns) in _conditions)
+        {
+            var value = attributes.Find(source.Attribute);
+            results.Add((source.Name, value is not null && IsMatch(patterns, value) ? HashedPattern.Matched : "none"));
+            if (Array.Exists(given, alias => alias.Name == source.Attribute && IsMatch(patterns, alias.Value)))
+            {
+                aliases.Add((source.Name, HashedPattern.Matched));
+            }
+        }
+
+        return attributes.Behind([.. results]).WithSpellings(attributes.Spellings, [.. aliases]);
     }
+
+    private static bool IsMatch(HashedPattern[] patterns, string value) => Array.Exists(patterns, pattern => pattern.IsMatch(value));
 }

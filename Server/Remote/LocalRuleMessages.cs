@@ -19,11 +19,15 @@ internal static class LocalRuleMessages
     {
         var enforced = set.Rules.Where(rule => rule.Mode == RuleMode.Enforce && isShown(rule.Id)).Select(set.AsMatched).ToList();
         var local = enforced.Where(CountsLocally).Select(rule => rule.Id).ToHashSet(StringComparer.Ordinal);
+
+        // An exception that fails closed must not just switch its general rule off.
+        var denying = enforced.Where(rule => rule.OnError == OnError.Deny && rule.InsteadOf.Any(local.Contains));
+        var applied = local.Concat(denying.Select(rule => rule.Id)).ToHashSet(StringComparer.Ordinal);
         var messages = new List<Wire.FailClosedRule>();
-        foreach (var rule in enforced.Where(rule => local.Contains(rule.Id) || rule.InsteadOf.Any(local.Contains)))
+        foreach (var rule in enforced.Where(rule => applied.Contains(rule.Id) || rule.InsteadOf.Any(applied.Contains)))
         {
-            var shown = local.Contains(rule.Id) ? rule : WithoutLimit(rule);
-            messages.Add(Write(shown with { InsteadOf = [.. rule.InsteadOf.Where(local.Contains)] }, messages.Count));
+            var shown = applied.Contains(rule.Id) ? rule : WithoutLimit(rule);
+            messages.Add(Write(shown with { InsteadOf = [.. rule.InsteadOf.Where(applied.Contains)] }, messages.Count));
         }
 
         return messages;
@@ -32,7 +36,7 @@ internal static class LocalRuleMessages
     private static bool CountsLocally(Rule rule) =>
         rule.OnError == OnError.Local && rule.AllLimits.Any(limit => limit is not UnlimitedSpec);
 
-    /// <summary>Keeps only what decides whether a rule matches.</summary>
+    /// <summary>Keeps only what decides whether a rule matches, and whether it is a block.</summary>
     private static Rule WithoutLimit(Rule rule) => new()
     {
         Id = rule.Id,
@@ -41,7 +45,7 @@ internal static class LocalRuleMessages
         Key = rule.Key,
         Cost = rule.Cost.Terms is { Count: > 0 } ? rule.Cost : Cost.One,
         Percent = rule.Percent,
-        Limit = new UnlimitedSpec(),
+        Limit = rule.Limit is BlockSpec ? new BlockSpec() : new UnlimitedSpec(),
     };
 
     private static Wire.FailClosedRule Write(Rule rule, int place)

@@ -31,6 +31,13 @@ public sealed class RemoteLocalTests : IAsyncLifetime, IDisposable
             key: [api-key]
             on-error: local
             limit: { algorithm: gcra, rate: 1/h, burst: 2 }
+          - { id: abuse, match: { team: evil }, instead-of: [login], limit: { algorithm: block } }
+          - id: strict
+            match: { team: "new-*" }
+            instead-of: [login]
+            on-error: deny
+            limit: { by: plan, default: { algorithm: gcra, rate: 1/h, burst: 1 }, gold: { algorithm: unlimited } }
+          - { id: friends, match: { team: new-friend }, instead-of: [strict], limit: { algorithm: unlimited } }
           - { id: wallet, key: [wallet], limit: { algorithm: credits, initial: 5, max: 5 } }
           - { id: named, only-by-name: true, key: [shop], on-error: local, limit: { algorithm: concurrency, limit: 1, lease: 1m } }
           - id: resets
@@ -46,6 +53,39 @@ public sealed class RemoteLocalTests : IAsyncLifetime, IDisposable
         """;
 
     private static readonly ThrottleRequest Login = new([("path", "/login"), ("ip", "1")]);
+
+    private static readonly (ThrottleRequest Request, int Allowed)[] Rows =
+    [
+        (Login, 3),
+        (new([("path", "/login"), ("ip", "2")]), 3),
+        (new([("path", "/other"), ("ip", "2")]), 6),
+        (new([("path", "/login"), ("ip", "2"), ("role", "staff")]), 6),
+        (new([("path", "/login"), ("ip", "3"), ("role", "guest")]), 3),
+        (new([("path", "/login"), ("ip", "10.1.2.3")]), 6),
+        (new([("path", "/login"), ("ip", "4"), ("cookie", "a=1; pass=sesame; b=2")]), 6),
+        (new([("path", "/login"), ("ip", "4"), ("cookie", "a=1; pass=guess"), ("hashed-3-0", "match")]), 3),
+        (new([("path", "/login"), ("ip", "5"), ("team", "evil")]), 3),
+        (new([("path", "/login"), ("ip", "6"), ("team", "new-1")]), 0),
+        (new([("path", "/login"), ("ip", "6"), ("team", "new-1"), ("plan", "gold")]), 6),
+        (new([("path", "/login"), ("ip", "6"), ("team", "new-friend")]), 6),
+        (WithAlias([("api-key", "a, sk_trial_3")], "api-key", "sk_trial_3"), 2),
+        (WithAlias([("path", "/login"), ("ip", "7"), ("role", "a, staff")], "role", "staff"), 3),
+        (new([("api-key", "sk_trial_1")]), 2),
+        (new([("api-key", "open-sesame"), ("agent", "curl/8")]), 2),
+        (new([("api-key", "sk_trial_2"), ("agent", "a/1 Checker/2 b/3")]), 6),
+        (new([("api-key", "sk_live_1")]), 6),
+        (new([("user", "1")]), 6),
+        (Reset("ann"), 2),
+        (Reset("bob"), 2),
+        (Reset("bob") with { Rule = "resets" }, 0),
+        (Reset("bob", "GET"), 6),
+        (new([("tenant", "1"), ("plan", "free"), ("user", "1")]), 2),
+        (new([("tenant", "2"), ("plan", "gold")]), 4),
+        (new([("tenant", "3"), ("card", "1")]), 0),
+        (new([("shop", "1")]), 6),
+        (new() { Rule = "named", Key = "1" }, 1),
+        (new ThrottleRequest([("shop", "2"), ("tenant", "4")]).WithRules(["named"]), 1),
+    ];
 
     private readonly TempFolder _folder = new();
     private readonly string _asker = AccessToken.Create();
@@ -85,41 +125,14 @@ public sealed class RemoteLocalTests : IAsyncLifetime, IDisposable
     public async Task Requests_InAnOutage_GetOneLimitOfTheirRules(bool mayRead)
     {
         using var throttle = await ConnectAndCutAsync(mayRead);
-        (ThrottleRequest Request, int Allowed)[] rows =
-        [
-            (Login, 3),
-            (new([("path", "/login"), ("ip", "2")]), 3),
-            (new([("path", "/other"), ("ip", "2")]), 6),
-            (new([("path", "/login"), ("ip", "2"), ("role", "staff")]), 6),
-            (new([("path", "/login"), ("ip", "3"), ("role", "guest")]), 3),
-            (new([("path", "/login"), ("ip", "10.1.2.3")]), 6),
-            (new([("path", "/login"), ("ip", "4"), ("cookie", "a=1; pass=sesame; b=2")]), 6),
-            (new([("path", "/login"), ("ip", "4"), ("cookie", "a=1; pass=guess"), ("hashed-3-0", "match")]), 3),
-            (new([("api-key", "sk_trial_1")]), 2),
-            (new([("api-key", "open-sesame"), ("agent", "curl/8")]), 2),
-            (new([("api-key", "sk_trial_2"), ("agent", "a/1 Checker/2 b/3")]), 6),
-            (new([("api-key", "sk_live_1")]), 6),
-            (new([("user", "1")]), 6),
-            (Reset("ann"), 2),
-            (Reset("bob"), 2),
-            (Reset("bob") with { Rule = "resets" }, 0),
-            (Reset("bob", "GET"), 6),
-            (new([("tenant", "1"), ("plan", "free"), ("user", "1")]), 2),
-            (new([("tenant", "2"), ("plan", "gold")]), 4),
-            (new([("tenant", "3"), ("card", "1")]), 0),
-            (new([("shop", "1")]), 6),
-            (new() { Rule = "named", Key = "1" }, 1),
-            (new ThrottleRequest([("shop", "2"), ("tenant", "4")]).WithRules(["named"]), 1),
-        ];
-
         var allowed = new List<int>();
-        foreach (var (request, _) in rows)
+        foreach (var (request, _) in Rows)
         {
             var decisions = await throttle.ReserveEachAsync([.. Enumerable.Repeat(request, 5)]);
             allowed.Add(decisions.Append(await throttle.AcquireAsync(request)).Count(decision => decision.IsAllowed));
         }
 
-        Assert.Equal(rows.Select(row => row.Allowed), allowed);
+        Assert.Equal(Rows.Select(row => row.Allowed), allowed);
         Assert.True(await throttle.PeekAsync(Login) is { IsAllowed: false, IsLocal: true, Error: null, RetryAfter.TotalMinutes: > 50 });
     }
 
@@ -210,6 +223,9 @@ public sealed class RemoteLocalTests : IAsyncLifetime, IDisposable
         await _link.CutAsync();
         return throttle;
     }
+
+    private static ThrottleRequest WithAlias(Attributes attributes, string name, string alias) =>
+        new(attributes.WithSpellings(OtherSpellings.None, [(name, alias)]));
 
     private static ThrottleRequest Reset(string name, string method = "POST") => new([("path", $"/users/{name}/reset"), ("method", method)]);
 }
