@@ -1,4 +1,3 @@
-using Orleans.Runtime.Placement;
 using Throttle.Grains.Buckets;
 using Throttle.Grains.Storage;
 
@@ -47,11 +46,9 @@ internal sealed class QueueMigration(BucketOwner owner, DurableWork queue, Queue
             Park();
         }
 
-        if (isStop && owner.Context.Homes.Successors is { Length: > 0 } successors)
+        if (isStop && owner.Context.Homes.Successors.Length > 0)
         {
-            // Orleans' hash would also choose a host that this silo cannot reach, or that has said goodbye.
-            var hash = (int)(owner.Activation.Id.GetUniformHashCode() & int.MaxValue);
-            grain.GrainContext.Migrate(new() { [IPlacementDirector.PlacementHintKey] = successors[hash % successors.Length] });
+            owner.Context.Homes.MoveAway(grain);
         }
         else if (owner.Context.Silo.HasOtherSilos)
         {

@@ -17,7 +17,13 @@ namespace Throttle.Grains.Regions;
 [Reentrant]
 [KeepAlive]
 [GrainType("throttle-region")]
-internal sealed partial class RegionGrain(IGrainContext grainContext, SiloContext context, ClusterLosses losses, IServiceProvider services, ILogger<RegionGrain> log)
+internal sealed partial class RegionGrain(
+    IGrainContext grainContext,
+    SiloContext context,
+    ClusterLosses losses,
+    IGrainMover mover,
+    IServiceProvider services,
+    ILogger<RegionGrain> log)
     : IGrainBase, IRegionGrain, IErasableGrain, IGrainMigrationParticipant
 {
     private const string MigrationKey = "throttle.region";
@@ -63,7 +69,7 @@ internal sealed partial class RegionGrain(IGrainContext grainContext, SiloContex
 
         if (reason.ReasonCode == DeactivationReasonCode.ShuttingDown && context.HasOtherSilos)
         {
-            this.MigrateOnIdle();
+            mover.MoveAway(this);
         }
     }
 

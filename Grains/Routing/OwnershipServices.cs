@@ -23,6 +23,7 @@ internal static class OwnershipServices
         services.TryAddSingleton<BatchAnswers>();
         services.TryAddSingleton<ILocalSilo, BatchRouter>();
         services.TryAddSingleton<ShardHomes>();
+        services.TryAddSingleton<IGrainMover>(provider => provider.GetRequiredService<ShardHomes>());
         services.TryAddSingleton<ShardDirectory>();
         services.AddSingleton<IShardRoutes>(provider => provider.GetRequiredService<ShardDirectory>());
         services.TryAddSingleton<ShardHost>();

@@ -24,6 +24,7 @@ internal sealed partial class RuleGrain(
     IGrainContext grainContext,
     [PersistentState(RuleGrain.StateName, GrainStorage.StoreKey)] IPersistentState<RulesRecord> stored,
     SiloContext context,
+    IGrainMover mover,
     RuleRollout rollout,
     RuleFileGate file,
     RuleGate gate,
@@ -71,7 +72,7 @@ internal sealed partial class RuleGrain(
             && !cancellationToken.IsCancellationRequested
             && context.HasOtherSilos)
         {
-            this.MigrateOnIdle();
+            mover.MoveAway(this);
         }
 
         return Task.CompletedTask;

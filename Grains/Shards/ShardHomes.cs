@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Orleans.Runtime.Placement;
 using Throttle.Client.Shards;
 using Throttle.Grains.Membership;
 
@@ -8,7 +9,7 @@ namespace Throttle.Grains.Shards;
 /// Chooses the silo on which a shard belongs, by rendezvous hashing. A new silo takes an even share of the shards, and no others move. Safe for
 /// concurrent use.
 /// </summary>
-internal sealed class ShardHomes(SiloAgents agents, PeerLinks links, ILocalSiloDetails self)
+internal sealed class ShardHomes(SiloAgents agents, PeerLinks links, ILocalSiloDetails self) : IGrainMover
 {
     private ImmutableHashSet<SiloAddress> _stopping = [];
 
@@ -28,6 +29,18 @@ internal sealed class ShardHomes(SiloAgents agents, PeerLinks links, ILocalSiloD
 
         var silos = Staying is { Length: > 0 } staying ? staying : agents.ActiveSilos;
         return silos.Length > 0 ? ShardHome.Of(shard, silos) : null;
+    }
+
+    public void MoveAway(IGrainBase grain)
+    {
+        if (Successors is not { Length: > 0 } successors)
+        {
+            grain.MigrateOnIdle();
+            return;
+        }
+
+        var hash = (int)(grain.GrainContext.GrainId.GetUniformHashCode() & int.MaxValue);
+        grain.GrainContext.Migrate(new() { [IPlacementDirector.PlacementHintKey] = successors[hash % successors.Length] });
     }
 
     /// <summary>Gives a silo no more shards, because it is about to stop.</summary>

@@ -78,6 +78,7 @@ public sealed class RegionPartsTests : IAsyncLifetime
             null!,
             ActivatorUtilities.CreateInstance<SiloContext>(Silo, rules),
             Silo.GetRequiredService<ClusterLosses>(),
+            Silo.GetRequiredService<IGrainMover>(),
             services,
             NullLogger<RegionGrain>.Instance);
         grain.OnRehydrate(Fake.Of<IRehydrationContext>(args =>
