@@ -76,7 +76,9 @@ internal sealed class InnocentWatch(Cluster cluster, long firstFault)
     {
         var noticedAt = loss.Silo.DeathsNoticedAt.DefaultIfEmpty(ask.At).Max();
         var timeBehind = (2 * cluster.MostClockOffset) + cluster.Freezes.Sum(freeze => freeze.For);
-        return ask.At <= noticedAt + ask.Rule.Limit.RefillTicks + timeBehind;
+
+        // A loss travels as its age, so a late message dates it later.
+        return ask.At <= noticedAt + cluster.Network.LongestDelay + ask.Rule.Limit.RefillTicks + timeBehind;
     }
 
     /// <summary>A call whose answer was lost is sent again. Under a limit without a burst, its own first copy then refuses it.</summary>

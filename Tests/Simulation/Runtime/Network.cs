@@ -23,6 +23,9 @@ internal sealed class Network(Cluster cluster)
     /// <summary>Each sees the sender, the receiver and the text of every message between processes, and returns its extra delay, or null to lose it.</summary>
     public List<Func<Node, Node, string, long?>> Traps { get; } = [];
 
+    /// <summary>The longest time that a message has taken so far, in ticks.</summary>
+    public long LongestDelay { get; private set; }
+
     /// <summary>Whether messages have ever been late.</summary>
     public bool WasLate { get; private set; }
 
@@ -111,6 +114,7 @@ internal sealed class Network(Cluster cluster)
         var delay = fate.Happens(route, LatePerMille)
             ? fate.Between(route, 10_000 * Microsecond, 1_000_000 * Microsecond)
             : fate.Between(route, 50 * Microsecond, 1000 * Microsecond);
+        LongestDelay = Math.Max(LongestDelay, cluster.HasLatency ? delay : 0);
         to.After(cluster.HasLatency ? delay + extra.Value : 0, $"receives from {from.Name}: {what}", arrive);
     }
 }
