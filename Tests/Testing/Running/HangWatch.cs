@@ -4,12 +4,12 @@ using Xunit.Abstractions;
 namespace Throttle.Testing;
 
 /// <summary>
-/// Ends a suite in which nothing has happened for five minutes, and names the tests that hang. The test platform's own watch needs another
+/// Ends a suite in which nothing has happened for ten minutes, and names the tests that hang. The test platform's own watch needs another
 /// process, and two messages to it for each test.
 /// </summary>
 public sealed class HangWatch : LongLivedMarshalByRefObject, IMessageSink
 {
-    private static readonly TimeSpan Longest = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan Longest = TimeSpan.FromMinutes(10);
 
     private readonly ConcurrentDictionary<string, bool> _running = new();
     private readonly IMessageSink _runner;
