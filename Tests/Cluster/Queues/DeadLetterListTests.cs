@@ -40,8 +40,12 @@ public sealed class DeadLetterListTests
     {
         await using var server = new DataServer();
         await server.StartAsync();
+        await server.StopAsync();
         var name = new RecordName(RecordNames.Work, RecordNames.QueueGrain, "mail/old");
-        await server.Records.PutAsync(name, Throttle.Silo.Backups.OfflineStore.Codec.Write(name, new WorkRecord { Failed = [new() { Id = "job", FailedAtTicks = 1 }] }));
+        var stored = Throttle.Silo.Backups.OfflineStore.Codec.Write(name, new WorkRecord { Failed = [new() { Id = "job", FailedAtTicks = 1 }] });
+        await server.Offline.ChangeAsync(records => records.WriteAsync(name, null, stored), mayCreate: false, default);
+
+        await server.StartAsync();
 
         await Eventually.IsTrueAsync(
             async () => await server.Records.ReadAsync(RecordNames.OfIndex(WorkIndex.DeadLetterKeyOf(name.Key))) is not null, "a sweep has entered them");
