@@ -18,8 +18,8 @@ internal static class PackedShards
     private const int BucketsForThread = 10_000;
     private const int BytesForThread = 300_000;
 
-    // A block ends after the shard that passes this size.
-    private const int BlockBytes = 500_000;
+    // A block ends after the shard that passes this size. A full heap has no room in one piece for large buffers.
+    private const int BlockBytes = 30_000;
 
     /// <summary>Closes and empties all shards of a silo.</summary>
     /// <returns>The latest version of the rules that a bucket has followed.</returns>

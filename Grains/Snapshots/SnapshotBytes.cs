@@ -7,6 +7,7 @@ namespace Throttle.Grains.Snapshots;
 internal sealed class SnapshotBytes(SpillFile spill) : IDisposable
 {
     private readonly List<SpillFile.Piece> _parts = [];
+    private readonly List<long> _starts = [];
     private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
 
     public long Length { get; private set; }
@@ -15,7 +16,13 @@ internal sealed class SnapshotBytes(SpillFile spill) : IDisposable
 
     public void Append(byte[] part)
     {
+        if (part.Length == 0)
+        {
+            return;
+        }
+
         _parts.Add(spill.Keep(part));
+        _starts.Add(Length);
         _hash.AppendData(part);
         Length += part.Length;
     }
@@ -24,12 +31,12 @@ internal sealed class SnapshotBytes(SpillFile spill) : IDisposable
     {
         var slice = new byte[Math.Min(mostBytes, Length - start)];
         var free = slice.AsSpan();
-        foreach (var part in _parts)
+        var found = _starts.BinarySearch(start);
+        for (var index = found >= 0 ? found : ~found - 1; !free.IsEmpty; index++)
         {
-            var skipped = (int)Math.Min(start, part.Length);
-            var copied = Math.Min(part.Length - skipped, free.Length);
-            part.Read(skipped, free[..copied]);
-            start -= skipped;
+            var skipped = (int)Math.Max(0, start - _starts[index]);
+            var copied = Math.Min(_parts[index].Length - skipped, free.Length);
+            _parts[index].Read(skipped, free[..copied]);
             free = free[copied..];
         }
 

@@ -1,9 +1,29 @@
 using Throttle.Grains.Ownership;
+using Throttle.Grains.Snapshots;
 
 namespace Throttle.Tests.Cluster.Membership;
 
 public sealed class SpillFileTests
 {
+    [Fact]
+    public void Snapshot_InPartsOfAnyLength_HasItsBytesInEverySlice()
+    {
+        var whole = Enumerable.Range(0, 60).Select(value => (byte)value).ToArray();
+        using var bytes = new SnapshotBytes(new SpillFile(mostInMemory: 20));
+        foreach (var range in new[] { 0..0, 0..1, 1..15, 15..15, 15..16, 16..45, 45..60, 60..60 })
+        {
+            bytes.Append(whole[range]);
+        }
+
+        for (var start = 0; start < whole.Length; start++)
+        {
+            for (var length = 0; length <= whole.Length; length++)
+            {
+                Assert.Equal(whole.Skip(start).Take(length), bytes.Slice(start, length));
+            }
+        }
+    }
+
     [Fact]
     public void Pieces_KeptAndReleasedInAnyOrder_HaveTheirBytesWithinTheBound()
     {
