@@ -1,6 +1,3 @@
-using System.Buffers.Binary;
-using System.Security.Cryptography;
-using System.Text;
 using Throttle.Core.Rules;
 using Throttle.Core.Time;
 
@@ -11,13 +8,34 @@ namespace Throttle.Core;
 /// buckets have not paid.
 /// </summary>
 /// <remarks>
-/// The first of the <see cref="InstantMarks"/> covers every rule. Each other one covers half of all rules, by a hash of their ids. So a
-/// mark keeps its meaning when other rules change, and when a refund names only one rule.
+/// The first of the <see cref="InstantMarks"/> says that none has. Any other is a leading 1, and then a bit for each rule of the request
+/// with <see cref="OnError.Local"/>. A mark that does not fit a request says nothing, because in doubt a refund must not be lost.
 /// </remarks>
 internal static class LocalInstant
 {
-    /// <summary>Whether an instant says that the real bucket of a rule has not paid.</summary>
-    public static bool Covers(long told, Rule rule) => InstantMarks.MarkOf(told) is { } mark && Has(MarksOf(rule), mark);
+    private const int OfAllRules = 0;
+    private const int MostBits = 4;
+
+    /// <summary>Whether an instant, as <see cref="ForRule"/> returns it, says that the real bucket has not paid.</summary>
+    public static bool IsLocal(long instant) => InstantMarks.MarkOf(instant) == OfAllRules;
+
+    /// <summary>Returns the instant that one rule alone would have told.</summary>
+    /// <param name="told">The instant of the whole answer.</param>
+    /// <param name="rule">The rule.</param>
+    /// <param name="matched">All rules of the request.</param>
+    public static long ForRule(long told, Rule rule, IEnumerable<Rule> matched)
+    {
+        if (InstantMarks.MarkOf(told) is not { } mark)
+        {
+            return told;
+        }
+
+        var ids = IdsWithBits(matched);
+        var bit = ids.IndexOf(rule.BucketsId);
+        var fits = ids.Count > 1 && mark >> ids.Count == 1;
+        var isSet = bit >= 0 && (mark & (1 << bit)) != 0;
+        return fits && isSet ? InstantMarks.WithMark(told, OfAllRules) : told;
+    }
 
     /// <summary>Returns the instant that an allowed answer tells its caller. A real one that looks marked is moved a little.</summary>
     /// <param name="instant">The instant of the grant.</param>
@@ -25,33 +43,26 @@ internal static class LocalInstant
     /// <param name="answers">The answers of its rules.</param>
     public static long Told(long instant, bool isLocal, IEnumerable<RuleDecision> answers)
     {
-        var mayBeLocal = answers.Where(answer => answer.Rule.OnError == OnError.Local);
+        var mayBeLocal = answers.Where(answer => answer.Rule.OnError == OnError.Local).ToList();
         if (!isLocal)
         {
-            return mayBeLocal.Any() ? InstantMarks.Unmarked(instant) : instant;
+            return mayBeLocal.Count > 0 ? InstantMarks.Unmarked(instant) : instant;
         }
 
-        var paid = mayBeLocal.ToLookup(answer => answer is { IsLocal: false, Error: null }, answer => answer.Rule);
-        var mark = paid.Contains(true) ? ChooseMark(covered: paid[false], spared: paid[true]) : 0;
-        return InstantMarks.Marked(instant, mark);
+        return InstantMarks.Marked(instant, MarkOf(mayBeLocal));
     }
 
-    /// <summary>Returns a mark that covers some rules, and as few of the others as possible.</summary>
-    private static int ChooseMark(IEnumerable<Rule> covered, IEnumerable<Rule> spared)
+    private static int MarkOf(List<RuleDecision> answers)
     {
-        var candidates = covered.Aggregate(uint.MaxValue, (marks, rule) => marks & MarksOf(rule));
-        var ofSpared = spared.Select(MarksOf).ToList();
-        return Enumerable.Range(0, InstantMarks.Count)
-            .Where(mark => Has(candidates, mark))
-            .MinBy(mark => ofSpared.Count(marks => Has(marks, mark)));
+        var paid = answers.Where(answer => answer is { IsLocal: false, Error: null }).Select(answer => answer.Rule.BucketsId).ToList();
+        var ids = IdsWithBits(answers.Select(answer => answer.Rule));
+        var bits = ids.Select((id, bit) => paid.Contains(id) ? 0 : 1 << bit).Sum();
+        return paid.Count == 0 ? OfAllRules : (1 << ids.Count) | bits;
     }
 
-    /// <summary>Returns a bit for each mark that covers a rule.</summary>
-    private static uint MarksOf(Rule rule)
+    private static List<string> IdsWithBits(IEnumerable<Rule> rules)
     {
-        var hash = SHA256.HashData(Encoding.UTF8.GetBytes(rule.BucketsId));
-        return BinaryPrimitives.ReadUInt32LittleEndian(hash) | 1;
+        var ids = rules.Where(rule => rule.OnError == OnError.Local).Select(rule => rule.BucketsId);
+        return [.. ids.Distinct().Order(StringComparer.Ordinal).Take(MostBits)];
     }
-
-    private static bool Has(uint marks, int mark) => (marks & (1U << mark)) != 0;
 }

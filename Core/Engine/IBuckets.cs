@@ -159,6 +159,9 @@ public interface IBuckets
         return states;
     }
 
-    /// <summary>Refunds a grant that a process has counted locally; null unless that was this process.</summary>
-    internal Answer<RefundResult>? TryRefundLocal(BucketCall call, RefundOp refund) => null;
+    /// <summary>Returns the grant of a refund if this process has counted it locally; otherwise null.</summary>
+    internal Grant? FindLocalGrant(BucketCall call, RefundOp refund) => null;
+
+    /// <summary>Refunds a grant that <see cref="FindLocalGrant"/> has returned.</summary>
+    internal Answer<RefundResult> RefundLocal(BucketCall call, RefundOp refund) => throw new NotSupportedException();
 }

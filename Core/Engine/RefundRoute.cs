@@ -11,30 +11,30 @@ internal static class RefundRoute
     public static async ValueTask<Answer<RefundResult>> RefundAsync(
         this IBuckets buckets, BucketCall call, RefundOp op, CancellationToken cancellationToken)
     {
-        var looksLocal = call.Rule.OnError == OnError.Local && op.IsDated && LocalInstant.Covers(op.Grant.ValidAt, call.Rule);
-        if (!looksLocal)
+        var mayBeLocal = call.Rule.OnError == OnError.Local;
+        var own = mayBeLocal ? buckets.FindLocalGrant(call, op) : null;
+        var isMarked = mayBeLocal && op.IsDated && LocalInstant.IsLocal(op.Grant.ValidAt);
+        var isReal = own is null && !isMarked;
+
+        // A caller's own clock can look marked. And both buckets have paid for an id that was repeated across the edge of an outage.
+        var isInDoubt = own is null ? isMarked : !isMarked;
+        if (isInDoubt && op.Request != default)
+        {
+            var trace = await buckets.RunAsync(call, new FindRequestOp(op.Request, op.Id), cancellationToken).ConfigureAwait(false);
+            if (!trace.IsAnswered && own is null)
+            {
+                return trace.Without<RefundResult>();
+            }
+
+            isReal = trace.IsAnswered && trace.Value.State is not null;
+        }
+
+        if (isReal)
         {
             return await buckets.RunAsync(call, op, cancellationToken).ConfigureAwait(false);
         }
 
-        if (buckets.TryRefundLocal(call, op) is { } own)
-        {
-            return own;
-        }
-
         var nothing = new RefundResult(OnceOutcome.New, IsReturned: false) { IsLocal = true };
-        if (op.Request == default)
-        {
-            return new(nothing);
-        }
-
-        // An instant from the caller's own clock can look marked. The id of the request is the better proof.
-        var trace = await buckets.RunAsync(call, new FindRequestOp(op.Request, op.Id), cancellationToken).ConfigureAwait(false);
-        if (!trace.IsAnswered)
-        {
-            return trace.Without<RefundResult>();
-        }
-
-        return trace.Value.State is null ? new(nothing) : await buckets.RunAsync(call, op, cancellationToken).ConfigureAwait(false);
+        return own is { } grant ? buckets.RefundLocal(call, op with { Grant = grant }) : new(nothing);
     }
 }

@@ -188,10 +188,14 @@ public sealed partial class ThrottleEngine
         var validAt = at?.UtcTicks ?? _clock.Now;
         var receipt = id is { IsOfRefund: true } ? RequestNote.ReceiptId("refund", id.Text) : default;
         var requestId = id is null ? default : RequestNote.IdOf(id.Text);
-        RefundPart PartOf(BucketCall call) =>
-            new(call, new(new(call.Permits, validAt), receipt, RequestNote.NextCall()) { Request = requestId, IsDated = at is not null });
-
         var chosen = await _writtenKeys.MatchEarlierAsync(request, isFree: false, cancellationToken).ConfigureAwait(false);
+        RefundPart PartOf(BucketCall call)
+        {
+            var grantedAt = at is null ? validAt : LocalInstant.ForRule(validAt, call.Rule, chosen.Calls.Select(one => one.Rule));
+            var op = new RefundOp(new(call.Permits, grantedAt), receipt, RequestNote.NextCall());
+            return new(call, op with { Request = requestId, IsDated = at is not null });
+        }
+
         if (chosen.Failed is { } failed)
         {
             // No bucket pays, so the caller can send the whole refund again.

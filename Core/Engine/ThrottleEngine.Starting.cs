@@ -73,9 +73,11 @@ public sealed partial class ThrottleEngine : ICallSpacing, IClockedThrottle
     private async ValueTask<List<CallGrant>> FindGrantedAsync(
         ThrottleRequest request, DateTimeOffset at, CancellationToken cancellationToken)
     {
-        var grant = new Grant(1, at.UtcTicks);
         var chosen = await _writtenKeys.MatchEarlierAsync(request, isFree: false, cancellationToken).ConfigureAwait(false);
-        return [.. chosen.Calls.Concat(chosen.Failed?.Calls ?? []).Select(call => new CallGrant(call, grant, 0))];
+        BucketCall[] calls = [.. chosen.Calls, .. chosen.Failed?.Calls ?? []];
+        return [.. calls.Select(call => new CallGrant(call, GrantOf(call), 0))];
+
+        Grant GrantOf(BucketCall call) => new(1, LocalInstant.ForRule(at.UtcTicks, call.Rule, calls.Select(one => one.Rule)));
     }
 
     private static bool IsSpaced(CallGrant granted) => granted.Call.Rule is { Mode: RuleMode.Enforce, Limit: SpacingSpec };

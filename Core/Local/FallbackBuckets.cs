@@ -67,7 +67,14 @@ internal sealed class FallbackBuckets(IBuckets real, IRules rules, TimeProvider 
         return states;
     }
 
-    Answer<RefundResult>? IBuckets.TryRefundLocal(BucketCall call, RefundOp refund) => _grants.TryRefundOwnGrant(_local, call, refund);
+    Grant? IBuckets.FindLocalGrant(BucketCall call, RefundOp refund) =>
+        _local is { } local ? _grants.FindOwnGrant(local, call, refund) : null;
+
+    Answer<RefundResult> IBuckets.RefundLocal(BucketCall call, RefundOp refund)
+    {
+        var refunded = Local.Run(call, refund);
+        return refunded.IsAnswered ? new(refunded.Value with { IsLocal = true }) : refunded;
+    }
 
     public ValueTask<Answer<TResult>> RunAsync<TResult>(BucketCall call, IBucketOp<TResult> op, CancellationToken cancellationToken)
     {
@@ -80,11 +87,6 @@ internal sealed class FallbackBuckets(IBuckets real, IRules rules, TimeProvider 
         {
             var level = Local.Run(call, peek);
             return new(level.IsAnswered ? new((TResult)(object)(level.Value with { IsLocal = true })) : level.Without<TResult>());
-        }
-
-        if (op is RefundOp refund && FallsBack(call) && _local is not null)
-        {
-            return (ValueTask<Answer<TResult>>)(object)RefundEitherAsync(_local, call, refund, cancellationToken);
         }
 
         if (_local is { } local && FallsBack(call) && _grants.TryRunOnOwnGrant(local, call, op) is { } answer)
@@ -176,21 +178,6 @@ internal sealed class FallbackBuckets(IBuckets real, IRules rules, TimeProvider 
         }
 
         return new((TResult)(object)(local.Value with { Decision = Mark(call, local.Value.Decision) }));
-    }
-
-    /// <summary>If an id was repeated across the start or end of an outage, both buckets have paid. The real one comes first.</summary>
-    private async ValueTask<Answer<RefundResult>> RefundEitherAsync(
-        LocalBuckets local, BucketCall call, RefundOp refund, CancellationToken cancellationToken)
-    {
-        var hasRealPaid = false;
-        if (GrantRouter.KnowsRequest(local, call, refund))
-        {
-            var trace = await real.RunAsync(call, new FindRequestOp(refund.Request), cancellationToken).ConfigureAwait(false);
-            hasRealPaid = trace.IsAnswered && trace.Value.State is not null;
-        }
-
-        var own = hasRealPaid ? null : _grants.TryRefundOwnGrant(local, call, refund);
-        return own ?? await real.RunAsync(call, refund, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Returns the local answer. If there is no room for it, the failure stands.</summary>

@@ -12,26 +12,10 @@ internal sealed class GrantRouter
 {
     private readonly LocalGrants _grants = new();
 
-    /// <summary>Whether a refund names an id that the bucket in this process has answered.</summary>
-    public static bool KnowsRequest(LocalBuckets local, in BucketCall call, RefundOp refund) =>
-        refund.Request != default && local.Run(call, new FindRequestOp(refund.Request, refund.Id)).Value.State is not null;
-
     public void AddLocal(in BucketCall call, in Grant grant) => _grants.Add(call, grant);
 
     /// <inheritdoc cref="LocalGrants.HasAnyAt"/>
     public bool HasLocalAt(long told) => _grants.HasAnyAt(told);
-
-    /// <summary>Refunds the bucket in this process if that has paid; otherwise returns null.</summary>
-    public Answer<RefundResult>? TryRefundOwnGrant(LocalBuckets? local, in BucketCall call, RefundOp refund)
-    {
-        if (local is null || FindOwnGrant(local, call, refund) is not { } own)
-        {
-            return null;
-        }
-
-        var refunded = local.Run(call, refund with { Grant = own });
-        return refunded.IsAnswered ? new(refunded.Value with { IsLocal = true }) : refunded;
-    }
 
     /// <summary>Runs an operation that names a lease, a hold, a request or a spaced call.</summary>
     /// <returns>Null unless the bucket in this process has granted that, so that the real one must not be asked.</returns>
@@ -65,9 +49,9 @@ internal sealed class GrantRouter
     }
 
     /// <summary>Returns the grant of a refund if the bucket in this process has made it; otherwise null.</summary>
-    private Grant? FindOwnGrant(LocalBuckets local, in BucketCall call, RefundOp refund)
+    public Grant? FindOwnGrant(LocalBuckets local, in BucketCall call, RefundOp refund)
     {
-        if (KnowsRequest(local, call, refund))
+        if (refund.Request != default && local.Run(call, new FindRequestOp(refund.Request, refund.Id)).Value.State is not null)
         {
             return refund.Grant;
         }

@@ -35,15 +35,14 @@ internal sealed class LocalGrants
     public Grant? Find(in BucketCall call, in Grant grant)
     {
         var named = grant.ValidAt;
-        var isMarked = LocalInstant.Covers(named, call.Rule);
-        var told = InstantMarks.Marked(named - (named % TimeSpan.TicksPerMillisecond), mark: 0);
-        if (isMarked && _latest.Find((call.Rule.BucketsId, call.Key, told))?.Value is { } exact)
+        var told = InstantMarks.WithMark(named, mark: 0);
+        if (InstantMarks.MarkOf(named) is not null && _latest.Find((call.Rule.BucketsId, call.Key, told))?.Value is { } exact)
         {
             return grant with { ValidAt = exact };
         }
 
         // Another rule of the request may have granted a later instant. Or the caller has dropped decimals, and the mark with them.
-        var mayBeLocal = isMarked || InstantMarks.MayHaveLostMark(named);
+        var mayBeLocal = LocalInstant.IsLocal(named) || InstantMarks.MayHaveLostMark(named);
         return mayBeLocal && _latest.Find((call.Rule.BucketsId, call.Key, SecondOf(named))) is not null ? grant : null;
     }
 

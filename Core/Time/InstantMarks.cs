@@ -6,8 +6,7 @@ namespace Throttle.Core.Time;
 /// <remarks>A mark survives in a double. The instants of a clock with whole microseconds have none.</remarks>
 internal static class InstantMarks
 {
-    public const int Count = 32;
-
+    private const int Count = 32;
     private const long Step = TimeSpan.TicksPerMillisecond;
     private const long Unit = TimeSpan.TicksPerMicrosecond;
     private const long UnmarkedOffset = (Count + 1) * Unit;
@@ -28,6 +27,9 @@ internal static class InstantMarks
         var offset = (mark * Unit) + (Unit / 2);
         return instant % Step == offset ? instant : NextMillisecond(instant) + offset;
     }
+
+    /// <summary>Returns a marked instant with another mark, in the same millisecond.</summary>
+    public static long WithMark(long told, int mark) => Marked(told - (told % Step), mark);
 
     /// <summary>Whether an instant could be a marked one whose caller has dropped decimals.</summary>
     public static bool MayHaveLostMark(long instant) => instant % Step < UnmarkedOffset - Tolerance && MarkOf(instant) is null;
