@@ -95,7 +95,7 @@ internal sealed partial class AdminBuckets
                 // Without a receipt, a repeat does not see the values of the first call.
                 var old = before.Rules.Where(other => other.Rule.Id == rule && other.Key == key).Select(LevelOf).FirstOrDefault();
                 var valued = find is not null && (await throttle.RunAsync(rule, key, find).ConfigureAwait(false))?.Value is { } receipt ? With(entry, receipt)
-                    : after.IsRepeated ? entry
+                    : after.IsRepeated || bucket.IsLocal ? entry
                     : entry with { Before = old, After = LevelOf(bucket) };
                 await trail.RecordAsync(valued, after.IsRepeated).ConfigureAwait(false);
             }

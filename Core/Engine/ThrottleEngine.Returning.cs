@@ -153,7 +153,7 @@ public sealed partial class ThrottleEngine
             if (shown is var (present, answer))
             {
                 asked.Add(present);
-                answers.Add(answer);
+                answers.Add(peek.IsLocal && answer.IsAnswered ? new(answer.Value with { IsLocal = true }) : answer);
             }
         }
 

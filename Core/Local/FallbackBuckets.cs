@@ -78,15 +78,9 @@ internal sealed class FallbackBuckets(IBuckets real, IRules rules, TimeProvider 
 
     public ValueTask<Answer<TResult>> RunAsync<TResult>(BucketCall call, IBucketOp<TResult> op, CancellationToken cancellationToken)
     {
-        if (op is ReturnOp { IsLocal: true })
+        if (op is ReturnOp { IsLocal: true } or PeekOp { IsLocal: true })
         {
             return new(Local.Run(call, op));
-        }
-
-        if (op is PeekOp { IsLocal: true } peek)
-        {
-            var level = Local.Run(call, peek);
-            return new(level.IsAnswered ? new((TResult)(object)(level.Value with { IsLocal = true })) : level.Without<TResult>());
         }
 
         if (_local is { } local && FallsBack(call) && _grants.TryRunOnOwnGrant(local, call, op) is { } answer)

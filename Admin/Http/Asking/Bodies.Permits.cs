@@ -149,7 +149,12 @@ internal static partial class Bodies
     /// <param name="Returned">Whether the lease was still held, or whether a rule took the permits back.</param>
     /// <param name="Rules">The current state of each bucket; missing for a lease.</param>
     public sealed record ReturnAnswer(
-        bool Returned, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IEnumerable<Bucket>? Rules = null);
+        bool Returned, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IEnumerable<Bucket>? Rules = null)
+    {
+        /// <summary>True if a rule has counted the request locally. Its state is then that of this server's own count.</summary>
+        [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+        public bool Local { get; init; }
+    }
 
     /// <summary>Extends a lease.</summary>
     /// <param name="Lease">The lease from an allowed answer.</param>

@@ -98,7 +98,7 @@ internal sealed class ReturnEndpoint(IThrottle throttle, AdminBuckets admin, IRu
             .ConfigureAwait(false);
         context.NoteId(id);
         context.MarkRepeated(decision.OrThrow().IsRepeated);
-        return new(decision.IsReturnedWith(id), decision.Rules.Select(Bodies.Bucket.Of));
+        return new(decision.IsReturnedWith(id), decision.Rules.Select(Bodies.Bucket.Of)) { Local = decision.IsLocal };
     }
 
     private async Task<bool> EndLeaseAsync(HttpContext context, string lease)

@@ -128,6 +128,19 @@ public sealed class RequestRefundTests
         Assert.Equal(1, await node.RemainingAsync("x", "logins"));
     }
 
+    [Fact]
+    public async Task Refund_OfALocalAnswer_SaysSoAndRecordsNoChangeOfTheRealBucket()
+    {
+        await using var node = await ProtocolNode.StartAsync();
+        await node.SendAsync("PUT /v1/rules/logins {'key':['ip'],'on-error':'local','limit':{'algorithm':'gcra','rate':'1/h','burst':5}}");
+        await node.SendAsync("RESP THROTTLE.ACQUIRE logins x 5");
+
+        var answer = await node.SendAsync("POST /v1/return {'rule':'logins','key':'x','at':1767225600.0000005}");
+
+        Assert.Contains("\"local\":true", answer.Text, StringComparison.Ordinal);
+        Assert.Equal("return x", (await node.AuditAsync())[^1].Split('.')[^1]);
+    }
+
     private static async Task<ProtocolNode> StartOverflowedAsync()
     {
         var node = await ProtocolNode.StartAsync();
