@@ -4,13 +4,19 @@ using Throttle.Core.Rules;
 
 namespace Throttle.Core.Engine;
 
-/// <summary>Keeps the refund of an answer that a process has counted locally away from the real bucket.</summary>
+/// <summary>Keeps a refund away from a real bucket that has not paid, above all for an answer that was counted locally.</summary>
 internal static class RefundRoute
 {
     /// <summary>Refunds the bucket that has paid. If that is the local one of another process, nothing comes back.</summary>
     public static async ValueTask<Answer<RefundResult>> RefundAsync(
         this IBuckets buckets, BucketCall call, RefundOp op, CancellationToken cancellationToken)
     {
+        // If asking failed, the caller would repeat the refund for the request's other rules, too.
+        if (op.Payer == RefundPayer.Nobody && op.Request == default)
+        {
+            return new(new RefundResult(OnceOutcome.New, IsReturned: false));
+        }
+
         var mayBeLocal = call.Rule.OnError == OnError.Local;
         var own = mayBeLocal ? buckets.FindLocalGrant(call, op) : null;
         var isMarked = mayBeLocal && op.IsDated && LocalInstant.IsLocal(op.Grant.ValidAt);
@@ -21,12 +27,7 @@ internal static class RefundRoute
         if (isInDoubt && op.Request != default)
         {
             var trace = await buckets.RunAsync(call, new FindRequestOp(op.Request, op.Id), cancellationToken).ConfigureAwait(false);
-            if (!trace.IsAnswered && own is null)
-            {
-                return trace.Without<RefundResult>();
-            }
-
-            isReal = trace.IsAnswered && trace.Value.State is not null;
+            isReal = trace.IsAnswered && HasPaid(trace.Value);
         }
 
         if (isReal)
@@ -37,4 +38,7 @@ internal static class RefundRoute
         var nothing = new RefundResult(OnceOutcome.New, IsReturned: false) { IsLocal = true };
         return own is { } grant ? buckets.RefundLocal(call, op with { Grant = grant }) : new(nothing);
     }
+
+    /// <summary>A grant whose answer was lost is cancelled, and has no receipt.</summary>
+    private static bool HasPaid(RequestTrace trace) => trace.HasReceipt || trace.State is not (null or RequestState.Cancelled);
 }

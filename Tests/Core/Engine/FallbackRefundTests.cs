@@ -283,6 +283,49 @@ public sealed class FallbackRefundTests : FallbackSetup
         Assert.Equal(3, (await Real.PeekAsync(Ann with { Cost = 0 })).Remaining);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task LocalPermits_WhoseIdTheRealBucketHasWithdrawn_AreRefundedLocally(bool isOfRefund)
+    {
+        var request = Ann with { Cost = 3, Id = new("one") { IsOfRefund = isOfRefund } };
+        Link.IsCut = true;
+        Link.DeliversCalls = true;
+        await Engine.AcquireAsync(request);
+        Link.IsCut = false;
+
+        var refunded = await Engine.ReturnAsync(request);
+
+        Assert.True(refunded is { IsReturned: true, IsLocal: true, Remaining: 3 });
+    }
+
+    [Fact]
+    public async Task LocalPermits_RefundedByIdThroughAProcessThatIsCutOffToo_CauseNoError()
+    {
+        Link.IsCut = true;
+        var request = Ann with { Id = new("one") };
+        var granted = await Engine.AcquireAsync(request);
+
+        var refunded = await StartProcess(Link).ReturnAsync(request, granted.At);
+
+        Assert.True(refunded is { IsReturned: false, IsLocal: true, Error: null });
+    }
+
+    [Fact]
+    public async Task Request_UnlimitedUnderARuleThatIsCutOff_IsRefundedWithoutAnError()
+    {
+        Rules.Replace([Login with { Id = "all" }, Login with { Plans = new("plan", [new("partner", new UnlimitedSpec())]) }]);
+        Time.Advance(TimeSpan.FromSeconds(1));
+        var partner = new ThrottleRequest([("user", "ann"), ("plan", "partner")]);
+        Link.IsCut = true;
+        var granted = await Engine.AcquireAsync(partner);
+
+        var refunded = await Engine.ReturnAsync(partner, granted.At);
+
+        Assert.True(refunded.IsReturned);
+        Assert.All(refunded.Rules, rule => Assert.Null(rule.Error));
+    }
+
     [Fact]
     public async Task LocalPermits_RefundedInTheOutage_NeedNoRealBucket()
     {

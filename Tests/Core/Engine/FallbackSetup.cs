@@ -59,7 +59,7 @@ public abstract class FallbackSetup : IDisposable
     /// <summary>Returns the engine of another process, whose link is never cut.</summary>
     private protected ThrottleEngine StartOtherProcess() => StartProcess(Real.Buckets);
 
-    private ThrottleEngine StartProcess(IBuckets buckets)
+    private protected ThrottleEngine StartProcess(IBuckets buckets)
     {
         _fallbacks.Add(new(buckets, Rules, Time, memoryBytes: 1_000_000));
         return new(Rules, _fallbacks[^1], new(Time), Instruments);
@@ -70,6 +70,9 @@ public abstract class FallbackSetup : IDisposable
         private static readonly Failure Cut = Failure.Of(FailureReason.OwnerUnreachable);
 
         public bool IsCut { get; set; }
+
+        /// <summary>Whether operations still arrive while the link is cut, and only their answers are lost.</summary>
+        public bool DeliversCalls { get; set; }
 
         bool IBuckets.AreRemote => true;
 
@@ -82,8 +85,11 @@ public abstract class FallbackSetup : IDisposable
             BucketCall[] calls, long maxWaitTicks, bool waitUntilDue, CancellationToken cancellationToken) =>
             throw new NotSupportedException();
 
-        public ValueTask<Answer<TResult>> RunAsync<TResult>(BucketCall call, IBucketOp<TResult> op, CancellationToken cancellationToken) =>
-            Fails(call) ? new(Answer<TResult>.Failed(Cut)) : inner.RunAsync(call, op, cancellationToken);
+        public async ValueTask<Answer<TResult>> RunAsync<TResult>(BucketCall call, IBucketOp<TResult> op, CancellationToken cancellationToken)
+        {
+            var answer = Fails(call) && !DeliversCalls ? default : await inner.RunAsync(call, op, cancellationToken);
+            return Fails(call) ? Answer<TResult>.Failed(Cut) : answer;
+        }
 
         async ValueTask<bool> IBuckets.AnswerAsync(BucketRequests all, Range[] requests, CancellationToken cancellationToken)
         {
@@ -95,6 +101,7 @@ public abstract class FallbackSetup : IDisposable
             return false;
         }
 
-        private bool Fails(in BucketCall call) => IsCut && call.Rule.Id.Contains("login", StringComparison.Ordinal);
+        private bool Fails(in BucketCall call) =>
+            IsCut && call.Rule.Limit.HasBuckets && call.Rule.Id.Contains("login", StringComparison.Ordinal);
     }
 }
