@@ -335,15 +335,18 @@ internal sealed partial class DurableWork(BucketOwner owner, QueueContext queues
     /// fails. Otherwise that silo's next write fails, which stops its deliveries.
     /// </summary>
     /// <returns>The reason for a failure, or null.</returns>
-    public async ValueTask<Failure?> ClaimAsync()
+    public async ValueTask<Failure?> ClaimAsync() => TouchIfUnclaimed() ? await SaveAsync() : null;
+
+    /// <summary>Lets the next write claim the record, if that is necessary; see <see cref="ClaimAsync"/>.</summary>
+    public bool TouchIfUnclaimed()
     {
         if (Storage is not { UnclaimedSince: { } readAt } storage || readAt - owner.Context.Losses.LatestLoss > SecondOwnerTicks)
         {
-            return null;
+            return false;
         }
 
         storage.Touch();
-        return await SaveAsync();
+        return true;
     }
 
     /// <summary>Returns the page of the first dead letter, if that must be read to return or to be dropped; otherwise null.</summary>

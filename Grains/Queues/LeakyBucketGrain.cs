@@ -257,6 +257,8 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IBulkWo
     /// <returns>The reason for a failure, or null.</returns>
     private async Task<Failure?> StoreAsync(WorkQueue queue, string id, bool isNew)
     {
+        // A repeat changes nothing. But a lost silo whose write of the item has failed may still take it out of the record.
+        _work.TouchIfUnclaimed();
         var storing = _work.SaveAsync();
         if (isNew || _unstored.ContainsKey(id))
         {
