@@ -61,6 +61,8 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
 
     string? IStoredBucket.Plan => owner.HasJustArrived ? CallerText.PlanOf(Key.Followed.Caller) : Key.PlanName;
 
+    bool IStoredBucket.MayHaveSecondOwner => owner.Context.Losses.MayStillWriteAt(owner.Context.Silo.Clock.Now);
+
     bool IStoredBucket.IsStoreSwept => owner.Context.IsStoreSwept;
 
     bool IStoredBucket.IsBrief => owner.Tenancy.IsBrief;

@@ -12,6 +12,10 @@ internal sealed partial class ClusterLosses(
     ILogger<ClusterLosses> log)
 {
     private const int MostGoodbyes = 1000;
+
+    // A silo that was declared dead has stopped well within this time.
+    private const long SecondOwnerTicks = 10 * Ticks.PerSecond;
+
     private readonly Lock _gate = new();
     private readonly HashSet<SiloAddress> _goodbyes = [];
     private readonly Queue<SiloAddress> _goodbyesByAge = new();
@@ -34,6 +38,9 @@ internal sealed partial class ClusterLosses(
             return Volatile.Read(ref _latest);
         }
     }
+
+    /// <summary>Whether a lost silo may still have written to the store at an instant.</summary>
+    public bool MayStillWriteAt(long instant) => instant - LatestLoss <= SecondOwnerTicks;
 
     /// <summary>
     /// Waits until this silo knows the members that the grain directory knew when it registered an activation. The directory may place a bucket

@@ -18,9 +18,6 @@ internal sealed partial class DurableWork(BucketOwner owner, QueueContext queues
     // The back-off of all deliveries after a failure of storage, or while the silo has lost its cluster.
     private const long BackOffTicks = Ticks.PerSecond;
 
-    // A silo that was declared dead has stopped well within this time.
-    private const long SecondOwnerTicks = 10 * Ticks.PerSecond;
-
     private readonly SiloContext _silo = owner.Context.Silo;
 
     // It stays when the rule moves the work to memory, because it may still be clearing the record when the rule moves the work back.
@@ -340,7 +337,7 @@ internal sealed partial class DurableWork(BucketOwner owner, QueueContext queues
     /// <summary>Lets the next write claim the record, if that is necessary; see <see cref="ClaimAsync"/>.</summary>
     public bool TouchIfUnclaimed()
     {
-        if (Storage is not { UnclaimedSince: { } readAt } storage || readAt - owner.Context.Losses.LatestLoss > SecondOwnerTicks)
+        if (Storage is not { UnclaimedSince: { } readAt } storage || !owner.Context.Losses.MayStillWriteAt(readAt))
         {
             return false;
         }

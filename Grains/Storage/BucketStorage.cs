@@ -33,6 +33,9 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
     private long _previousAt;
     private (long Sequence, long At) _inherited = (-1, 0);
 
+    // A lost silo whose write has failed may still take a request out of the record. So a repeat needs a write, which stops that silo's.
+    private bool _mustClaim;
+
     // The instant at which the record's window is full again.
     private long _freshAt;
 
@@ -119,7 +122,7 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
             isCovered &= change.Effect switch
             {
                 OpEffect.SaveExactlyFirst => false,
-                OpEffect.SaveFirst => !IsBusy && (change.IsGrant ? bucket.IsDurable(now) : bucket.IsStoredClosely(now)),
+                OpEffect.SaveFirst => !IsBusy && (change.IsGrant ? bucket.IsDurable(now) : IsSafelyStored(bucket, now)),
                 _ => true,
             };
         }
@@ -174,6 +177,7 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
     public async ValueTask<Bucket?> RestoreAsync(BucketRecord? record, LimiterSpec? limit)
     {
         _last = _inherited = (record?.Sequence ?? 0, record?.WrittenAt ?? 0);
+        _mustClaim = owner.MayHaveSecondOwner;
         _pages = null;
         if (limit is null || record?.Limit is not { } wire || record.Packed is not { } state)
         {
@@ -215,6 +219,7 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
     {
         Record.Learn(record.Etag, record.Exists);
         _last = _inherited = (record.Sequence, record.WrittenAt);
+        _mustClaim = owner.MayHaveSecondOwner;
         _pages = record.Pages is null ? null : new(Silo, Grain);
         _pages?.Drop(record.Pages);
         NoteFreshAt(owner.Bucket, Silo.Clock.Now);
@@ -241,7 +246,7 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
 
         // The write before this one may already cover the changes.
         var isExact = _changes.Exists(change => change.Effect == OpEffect.SaveExactlyFirst);
-        var mustWrite = isExact || (_changes.Count > 0 && !bucket.IsStoredClosely(now));
+        var mustWrite = isExact || (_changes.Count > 0 && !IsSafelyStored(bucket, now));
         if (!mustWrite && wanted == Wanted.Nothing)
         {
             return Task.CompletedTask;
@@ -295,6 +300,8 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
         LogConflict(Silo.Log, reason, Grain);
         owner.OnConflict();
     }
+
+    private bool IsSafelyStored(Bucket bucket, long now) => !_mustClaim && bucket.IsStoredClosely(now);
 
     /// <summary>Writes the end of a lease at once, so that a crash does not restore the lease. Its holder does not wait.</summary>
     private void FlushEndedLeases(List<PendingChange> changes, Bucket bucket)
@@ -359,6 +366,7 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
             Writer = Writer,
             Sequence = _last.Sequence,
         });
+        _mustClaim = false;
 
         // After a change of the limits or a purge, the record says nothing about the current bucket.
         if (ReferenceEquals(bucket, owner.Bucket) && bucket.Spec == spec && version == owner.BucketVersion)

@@ -24,6 +24,9 @@ internal interface IStoredBucket
     /// <summary>Whether the silo is sure of its place in the cluster, so that no other silo was given its buckets.</summary>
     bool IsInCluster { get; }
 
+    /// <summary>Whether a silo that was declared dead may still write the record.</summary>
+    bool MayHaveSecondOwner { get; }
+
     /// <summary>Whether a sweep deletes the records that have ended.</summary>
     bool IsStoreSwept { get; }
 

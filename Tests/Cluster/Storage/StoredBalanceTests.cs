@@ -28,6 +28,27 @@ public sealed class StoredBalanceTests : IAsyncLifetime
 
     public async Task DisposeAsync() => await _cluster.DisposeAsync();
 
+    [Fact]
+    public async Task Repeat_SoonAfterItsOwnerWasLost_IsAnsweredOnlyAfterAWrite()
+    {
+        await using var cluster = await ThrottleCluster.StartAsync(new() { Silos = 2, Rules = [Paid] });
+        var (throttle, victim) = (cluster.ThrottleOf(cluster.Silos[0]), cluster.Silos[1]);
+        await cluster.PlaceAsync(victim, "paid", "1");
+        await throttle.RunAsync("paid", "1", new CreditOp(5_000, "first"));
+        await throttle.AcquireAsync(Ask(100, "job"));
+        await cluster.KillAsync(victim);
+        cluster.Storage.Break((operation, grain) =>
+            operation != StorageOperation.Read && grain == Grain ? StorageFault.FailsBefore : StorageFault.None);
+        await Eventually.IsTrueAsync(async () => (await throttle.PeekAsync(Ask(1))).Error is null, "the new owner answers");
+
+        var unclaimed = await throttle.AcquireAsync(Ask(100, "job"));
+        cluster.Storage.Break(null);
+        var claimed = await throttle.AcquireAsync(Ask(100, "job"));
+
+        Assert.NotNull(unclaimed.Error);
+        Assert.Equal((true, 4_900), (claimed.IsRepeated, claimed.Remaining));
+    }
+
     [Theory]
     [InlineData(StorageFault.FailsBefore)]
     [InlineData(StorageFault.FailsAfter)]
