@@ -61,8 +61,6 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
 
     string? IStoredBucket.Plan => owner.HasJustArrived ? CallerText.PlanOf(Key.Followed.Caller) : Key.PlanName;
 
-    bool IStoredBucket.MayHaveSecondOwner => owner.Context.Losses.MayStillWriteAt(owner.Context.Silo.Clock.Now);
-
     bool IStoredBucket.IsStoreSwept => owner.Context.IsStoreSwept;
 
     bool IStoredBucket.IsBrief => owner.Tenancy.IsBrief;
@@ -375,6 +373,8 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
 
     /// <summary>Starts the write that a turn has requested. Call this after the turn.</summary>
     public void StartWrite() => _storage?.Start();
+
+    bool IStoredBucket.MayHaveSecondOwnerAfter(long instant) => owner.Context.Losses.MayStillWriteAt(instant);
 
     void IStoredBucket.OnWriteEnded(List<PendingChange> changes, Failure? error)
     {

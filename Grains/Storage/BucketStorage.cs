@@ -177,7 +177,7 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
     public async ValueTask<Bucket?> RestoreAsync(BucketRecord? record, LimiterSpec? limit)
     {
         _last = _inherited = (record?.Sequence ?? 0, record?.WrittenAt ?? 0);
-        _mustClaim = owner.MayHaveSecondOwner;
+        _mustClaim = owner.MayHaveSecondOwnerAfter(Silo.Clock.Now);
         _pages = null;
         if (limit is null || record?.Limit is not { } wire || record.Packed is not { } state)
         {
@@ -219,7 +219,9 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
     {
         Record.Learn(record.Etag, record.Exists);
         _last = _inherited = (record.Sequence, record.WrittenAt);
-        _mustClaim = owner.MayHaveSecondOwner;
+
+        // The earlier owner may have read the record at any time since its write.
+        _mustClaim = record.Exists && owner.MayHaveSecondOwnerAfter(record.WrittenAt);
         _pages = record.Pages is null ? null : new(Silo, Grain);
         _pages?.Drop(record.Pages);
         NoteFreshAt(owner.Bucket, Silo.Clock.Now);

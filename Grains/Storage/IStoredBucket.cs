@@ -24,9 +24,6 @@ internal interface IStoredBucket
     /// <summary>Whether the silo is sure of its place in the cluster, so that no other silo was given its buckets.</summary>
     bool IsInCluster { get; }
 
-    /// <summary>Whether a silo that was declared dead may still write the record.</summary>
-    bool MayHaveSecondOwner { get; }
-
     /// <summary>Whether a sweep deletes the records that have ended.</summary>
     bool IsStoreSwept { get; }
 
@@ -35,6 +32,9 @@ internal interface IStoredBucket
 
     /// <summary>Whether the calling thread holds the lock of direct calls.</summary>
     bool IsInTurn { get; }
+
+    /// <summary>Whether a silo that was declared dead may have written the record after an instant.</summary>
+    bool MayHaveSecondOwnerAfter(long instant);
 
     /// <summary>Called after each write, before its callers continue and before the next one begins.</summary>
     /// <param name="changes">The changes that are now stored, or that have failed, the oldest first.</param>

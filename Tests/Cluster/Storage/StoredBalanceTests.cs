@@ -28,8 +28,10 @@ public sealed class StoredBalanceTests : IAsyncLifetime
 
     public async Task DisposeAsync() => await _cluster.DisposeAsync();
 
-    [Fact]
-    public async Task Repeat_SoonAfterItsOwnerWasLost_IsAnsweredOnlyAfterAWrite()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(30)]
+    public async Task Repeat_OfARecordReadSoonAfterItsOwnerWasLost_IsAnsweredOnlyAfterAWrite(int secondsLater)
     {
         await using var cluster = await ThrottleCluster.StartAsync(new() { Silos = 2, Rules = [Paid] });
         var (throttle, victim) = (cluster.ThrottleOf(cluster.Silos[0]), cluster.Silos[1]);
@@ -40,6 +42,7 @@ public sealed class StoredBalanceTests : IAsyncLifetime
         cluster.Storage.Break((operation, grain) =>
             operation != StorageOperation.Read && grain == Grain ? StorageFault.FailsBefore : StorageFault.None);
         await Eventually.IsTrueAsync(async () => (await throttle.PeekAsync(Ask(1))).Error is null, "the new owner answers");
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(secondsLater));
 
         var unclaimed = await throttle.AcquireAsync(Ask(100, "job"));
         cluster.Storage.Break(null);
