@@ -27,7 +27,7 @@ internal static class RefundRoute
         if (isInDoubt && op.Request != default)
         {
             var trace = await buckets.RunAsync(call, new FindRequestOp(op.Request, op.Id), cancellationToken).ConfigureAwait(false);
-            isReal = trace.IsAnswered && HasPaid(trace.Value);
+            isReal = trace.IsAnswered && trace.Value.HasPaid;
         }
 
         if (isReal)
@@ -38,7 +38,4 @@ internal static class RefundRoute
         var nothing = new RefundResult(OnceOutcome.New, IsReturned: false) { IsLocal = true };
         return own is { } grant ? buckets.RefundLocal(call, op with { Grant = grant }) : new(nothing);
     }
-
-    /// <summary>A grant whose answer was lost is cancelled, and has no receipt.</summary>
-    private static bool HasPaid(RequestTrace trace) => trace.HasReceipt || trace.State is not (null or RequestState.Cancelled);
 }

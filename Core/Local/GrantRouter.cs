@@ -51,7 +51,7 @@ internal sealed class GrantRouter
     /// <summary>Returns the grant of a refund if the bucket in this process has made it; otherwise null.</summary>
     public Grant? FindOwnGrant(LocalBuckets local, in BucketCall call, RefundOp refund)
     {
-        if (refund.Request != default && local.Run(call, new FindRequestOp(refund.Request, refund.Id)).Value.State is not null)
+        if (refund.Request != default && local.Run(call, new FindRequestOp(refund.Request, refund.Id)).Value.HasPaid)
         {
             return refund.Grant;
         }

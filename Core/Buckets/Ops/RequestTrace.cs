@@ -12,4 +12,7 @@ internal readonly record struct RequestTrace(RequestState? State, Guid PassedOn,
 
     /// <summary>Whether a repeat would get the same permits.</summary>
     public bool IsGranted => State is RequestState.Open or RequestState.Settled;
+
+    /// <summary>Whether a refund belongs to this bucket. A withdrawn grant is cancelled, and has no receipt.</summary>
+    public bool HasPaid => HasReceipt || State is not (null or RequestState.Cancelled);
 }

@@ -299,6 +299,28 @@ public sealed class FallbackRefundTests : FallbackSetup
         Assert.True(refunded is { IsReturned: true, IsLocal: true, Remaining: 3 });
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task RealPermits_WhoseIdTheLocalBucketHasWithdrawn_FailToBeRefundedInAnOutage(bool isDated)
+    {
+        Rules.Replace([Login, Login with { Id = "other", OnError = OnError.Deny }]);
+        var request = Ann with { Cost = 3, Id = new("one") };
+        var blocking = await Engine.AcquireAsync(Ann with { Rule = "other" });
+        Link.IsCut = true;
+        Assert.False((await Engine.AcquireAsync(request)).IsAllowed);
+        Link.IsCut = false;
+        await Engine.ReturnAsync(blocking);
+        Time.Advance(TimeSpan.FromSeconds(2));
+        var granted = await Engine.AcquireAsync(request);
+        Link.IsCut = true;
+
+        var refunded = await Engine.ReturnAsync(request with { Rule = "login" }, isDated ? granted.At : null);
+
+        Assert.True(granted is { IsAllowed: true, IsLocal: false });
+        Assert.NotNull(refunded.Error);
+    }
+
     [Fact]
     public async Task LocalPermits_RefundedByIdThroughAProcessThatIsCutOffToo_CauseNoError()
     {
