@@ -13,7 +13,7 @@ namespace Throttle.Client.Buckets;
 /// </remarks>
 /// <param name="send">Answers a batch.</param>
 /// <param name="time">Measures the waits.</param>
-/// <param name="mostUnderWay">A batch waits while this many cold buckets of other batches are under way.</param>
+/// <param name="mostUnderWay">A batch waits while this many cold buckets are under way, and a larger one goes in parts.</param>
 /// <param name="mostWaiting">Beyond this many waiting buckets, the oldest batch is sent, and load shedding decides.</param>
 internal sealed class BulkTurns(Func<List<RemoteCall>, Task> send, TimeProvider time, int mostUnderWay, int mostWaiting = 250_000)
 {
@@ -49,12 +49,36 @@ internal sealed class BulkTurns(Func<List<RemoteCall>, Task> send, TimeProvider 
     {
         var few = IsStarting ? FewAtStart : Few;
         var cold = !isSingle && firsts.Count > few ? firsts.Count(IsCold) : 0;
-        return cold > few ? SendInTurnAsync(firsts, cold) : send(firsts);
+        return cold > few ? SendInPartsAsync(firsts) : send(firsts);
     }
 
     // Nobody waits for a shadow rule, so its batches would fill the line. Permits that go back may be missing elsewhere.
     private static bool IsCold(RemoteCall ask) =>
         ask is { Bucket.IsCold: true, Return: null } && (ask.Inline is not null || ask.Call.Rule.Mode == RuleMode.Enforce);
+
+    private static bool IsOutage(List<RemoteCall> sent) =>
+        sent.Exists(static ask => ask.Answer?.Error is { Reason: FailureReason.NoAnswer or FailureReason.OwnerUnreachable });
+
+    /// <summary>The calls of a part share one time-out. After an outage the rest is one part, which waits for only one more.</summary>
+    private async Task SendInPartsAsync(List<RemoteCall> firsts)
+    {
+        var isOutage = false;
+        for (var start = 0; start < firsts.Count;)
+        {
+            var most = isOutage ? int.MaxValue : Window;
+            var (end, cold) = (start, 0);
+            while (end < firsts.Count && cold < most)
+            {
+                cold += IsCold(firsts[end]) ? 1 : 0;
+                end++;
+            }
+
+            var part = firsts.GetRange(start, end - start);
+            await SendInTurnAsync(part, cold).ConfigureAwait(false);
+            isOutage = IsOutage(part);
+            start = end;
+        }
+    }
 
     private async Task SendInTurnAsync(List<RemoteCall> firsts, int cold)
     {
@@ -65,7 +89,7 @@ internal sealed class BulkTurns(Func<List<RemoteCall>, Task> send, TimeProvider 
         }
         finally
         {
-            End(cold, isOutage: firsts.Exists(static ask => ask.Answer?.Error is { Reason: FailureReason.NoAnswer or FailureReason.OwnerUnreachable }));
+            End(cold, IsOutage(firsts));
         }
     }
 

@@ -19,12 +19,13 @@ public sealed class BulkTurnsTests
     [Fact]
     public async Task Send_LargeColdBatches_GoOneAfterTheOther()
     {
-        Task[] batches = [.. Enumerable.Range(100, 3).Select(count => _turns.SendAsync(BatchOf(count)))];
+        await AnswerAsync(BulkTurns.BucketsOfStart);
+        Task[] batches = [.. Enumerable.Range(0, 3).Select(_ => _turns.SendAsync(BatchOf(100)))];
 
         for (var i = 0; i < batches.Length; i++)
         {
             var (count, done) = await _sent.Reader.ReadAsync();
-            Assert.Equal((100 + i, 0), (count, _sent.Reader.Count));
+            Assert.Equal((100, 0), (count, _sent.Reader.Count));
             done.SetResult();
             await batches[i];
         }
@@ -35,8 +36,7 @@ public sealed class BulkTurnsTests
     [InlineData(BulkTurns.Few, 0, RuleMode.Enforce, 2)]
     [InlineData(200, 7, RuleMode.Enforce, 2)]
     [InlineData(200, 0, RuleMode.Shadow, 2)]
-    [InlineData(301, 0, RuleMode.Enforce, 2)]
-    public async Task Send_BehindALargeBatch_WaitsOnlyIfLargeColdEnforcedAndTheLineHasRoom(int count, int owner, RuleMode mode, int sent)
+    public async Task Send_BehindALargeBatch_WaitsOnlyIfLargeColdAndEnforced(int count, int owner, RuleMode mode, int sent)
     {
         await AnswerAsync(BulkTurns.BucketsOfStart);
         _ = _turns.SendAsync(BatchOf(100));
@@ -44,6 +44,37 @@ public sealed class BulkTurnsTests
         _ = _turns.SendAsync(BatchOf(count, owner, mode));
 
         Assert.Equal(sent, _sent.Reader.Count);
+    }
+
+    [Fact]
+    public async Task Send_WhileTheLineIsFull_LetsTheOldestGo()
+    {
+        await AnswerAsync(BulkTurns.BucketsOfStart);
+
+        Task[] batches = [.. Enumerable.Range(0, 5).Select(_ => _turns.SendAsync(BatchOf(100)))];
+
+        Assert.Equal(2, _sent.Reader.Count);
+        Assert.DoesNotContain(batches, batch => batch.IsCompleted);
+    }
+
+    [Fact]
+    public async Task Send_ColdBatchLargerThanTheWindow_GoesInPartsThatGrowWithIt()
+    {
+        var parts = await AnswerAsync(400);
+
+        Assert.Equal([BulkTurns.FirstWindow, 80, 100, 100, 56], parts);
+    }
+
+    [Fact]
+    public async Task Send_FirstPartGetsNoAnswer_SendsTheRestAtOnce()
+    {
+        var batch = BatchOf(400);
+        _ = _turns.SendAsync(batch);
+
+        batch[0].Answer = Answer<LimiterDecision>.Failed(Failure.Of(FailureReason.NoAnswer));
+        (await _sent.Reader.ReadAsync()).Done.SetResult();
+
+        Assert.Equal(400 - BulkTurns.FirstWindow, (await _sent.Reader.ReadAsync()).Count);
     }
 
     [Fact]
@@ -61,14 +92,15 @@ public sealed class BulkTurnsTests
     [InlineData(false)]
     public async Task Send_ABatchGetsNoAnswerOrTheLineIsSlow_LetsAllOthersGo(bool isSlow)
     {
-        List<RemoteCall>[] batches = [BatchOf(100), BatchOf(101), BatchOf(102)];
+        await AnswerAsync(BulkTurns.BucketsOfStart);
+        List<RemoteCall>[] batches = [BatchOf(100), BatchOf(100), BatchOf(100)];
         Array.ForEach(batches, batch => _ = _turns.SendAsync(batch));
 
         batches[0][0].Answer = isSlow ? null : Answer<LimiterDecision>.Failed(Failure.Of(FailureReason.NoAnswer));
         _time.Advance(isSlow ? BulkTurns.LongestWait : TimeSpan.Zero);
         (await _sent.Reader.ReadAsync()).Done.SetResult();
 
-        Assert.Equal(101 + 102, (await _sent.Reader.ReadAsync()).Count + (await _sent.Reader.ReadAsync()).Count);
+        Assert.Equal(200, (await _sent.Reader.ReadAsync()).Count + (await _sent.Reader.ReadAsync()).Count);
     }
 
     [Theory]
@@ -92,11 +124,19 @@ public sealed class BulkTurnsTests
         await Task.WhenAll(batches);
     }
 
-    private async Task AnswerAsync(int count)
+    private async Task<List<int>> AnswerAsync(int count)
     {
         var sending = _turns.SendAsync(BatchOf(count));
-        (await _sent.Reader.ReadAsync()).Done.SetResult();
+        var parts = new List<int>();
+        do
+        {
+            var (size, done) = await _sent.Reader.ReadAsync();
+            parts.Add(size);
+            done.SetResult();
+        }
+        while (parts.Sum() < count);
         await sending;
+        return parts;
     }
 
     private static List<RemoteCall> BatchOf(int count, int owner = 0, RuleMode mode = RuleMode.Enforce)
