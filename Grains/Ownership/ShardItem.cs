@@ -18,4 +18,8 @@ internal sealed record ShardItem(
     [property: Id(2)] MovedBucket? Bucket,
     [property: Id(3)] long Remaining,
     [property: Id(4)] long EndsAt,
-    [property: Id(5)] bool NeedsGrain);
+    [property: Id(5)] bool NeedsGrain)
+{
+    /// <summary>The memory of an item, without its key and its state.</summary>
+    public const int BytesWithoutData = 500;
+}

@@ -167,7 +167,8 @@ internal sealed partial class Rebalancer(
 
     private int CountMostOfStep()
     {
-        var bucketsOfShard = owned.Count / Math.Max(1, owned.Shards.All.Count(shard => shard.HasBuckets));
+        var buckets = owned.Count + owned.PackedCount;
+        var bucketsOfShard = buckets / Math.Max(1, owned.Shards.All.Count(shard => shard.HasBuckets));
         return (int)Math.Max(1, BucketsOfStep / Math.Max(1, bucketsOfShard));
     }
 

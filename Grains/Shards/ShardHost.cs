@@ -6,7 +6,7 @@ namespace Throttle.Grains.Shards;
 /// <summary>Answers the silos that look for a shard or open it. Safe for concurrent use.</summary>
 internal sealed class ShardHost(
     SiloContext silo, OwnedBuckets owned, ShardDirectory directory, HostMembership hosts, ClusterLosses losses, SiloMemory memory,
-    ShardOpener openings)
+    ShardOpener openings, UnpackingLimit unpacking)
 {
     // Less than another silo waits for an answer.
     private static readonly TimeSpan LongestDrain = TimeSpan.FromMilliseconds(500);
@@ -33,7 +33,7 @@ internal sealed class ShardHost(
     /// <inheritdoc cref="ISiloAgent.TakePageAsync"/>
     public async Task<ShardPage?> TakePageAsync(int shard, SiloAddress opener, long acknowledged)
     {
-        if (!Listens(opener))
+        if (!Listens(opener) || !unpacking.TryBegin(owned.Shards[shard]))
         {
             return null;
         }

@@ -12,9 +12,6 @@ namespace Throttle.Grains.Snapshots;
 /// <param name="memoryBytes">The memory for buckets.</param>
 internal sealed class UnpackedSnapshots(Serializer serializer, SpillFile spill, long memoryBytes)
 {
-    // A row as it travels, without its key and its state.
-    private const int BytesOfItem = 500;
-
     private readonly ConcurrentQueue<(int Shard, ShardPage Page, PackedRows[] Packs)> _shards = new();
     private long _plainBytes;
     private long _packedBytes;
@@ -41,9 +38,12 @@ internal sealed class UnpackedSnapshots(Serializer serializer, SpillFile spill, 
     /// <summary>Forgets the rows that have not been passed on.</summary>
     public void Release() => MoveTo(static (_, _, packs) => Array.ForEach(packs, pack => pack.Release()));
 
+    private static long BytesOf(ShardItem item) =>
+        ShardItem.BytesWithoutData + (sizeof(char) * item.Key.Length) + (long)(item.Bucket?.Size ?? 0);
+
     private void Add(int shard, ShardPage page)
     {
-        var bytes = page.Items.Sum(item => BytesOfItem + (sizeof(char) * item.Key.Length) + (long)(item.Bucket?.Size ?? 0));
+        var bytes = page.Items.Sum(BytesOf);
         if (Interlocked.Add(ref _plainBytes, bytes) < memoryBytes / 4)
         {
             _shards.Enqueue((shard, page, []));

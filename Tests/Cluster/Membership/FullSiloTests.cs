@@ -72,14 +72,29 @@ public sealed class FullSiloTests
     }
 
     [Fact]
+    public async Task PackedShards_AskedForAllAtOnce_AreUnpackedOnlyAsFarAsTheyFit()
+    {
+        await FillAndStopAsync();
+        await using var cluster = await ThrottleCluster.StartAsync(Small(MemoryBytes));
+        var services = cluster.Silos[0].ServiceProvider;
+        var host = services.GetRequiredService<ShardHost>();
+        var shards = services.GetRequiredService<OwnedBuckets>().Shards.All.Where(shard => shard.PackedCount > 0).ToList();
+        var packed = shards.Sum(shard => shard.PackedCount);
+
+        await Task.WhenAll(shards.Select(shard => host.TakePageAsync(shard.Number, cluster.Silos[0].SiloAddress, ShardPage.None)));
+
+        var unpacked = packed - shards.Sum(shard => shard.PackedCount);
+        Assert.InRange(unpacked * ShardItem.BytesWithoutData, 1, MemoryBytes / 16);
+        await AssertOneLeftAsync(cluster);
+    }
+
+    [Fact]
     public async Task Sweep_AfterPacksHaveTakenTheFreeRoom_GivesItBackToOtherRules()
     {
         await FillAndStopAsync();
         await using var cluster = await ThrottleCluster.StartAsync(Small(MemoryBytes));
         var services = cluster.Silos[0].ServiceProvider;
         var owned = services.GetRequiredService<OwnedBuckets>();
-        var directory = services.GetRequiredService<ShardDirectory>();
-        await Task.WhenAll(owned.Shards.All.Select(shard => directory.WaitForOpeningAsync(shard, CancellationToken.None)));
         var memory = owned.Room.Memory;
 
         // As the packs of further silos would.
