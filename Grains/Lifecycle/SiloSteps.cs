@@ -135,6 +135,7 @@ internal sealed class SiloSteps(IServiceProvider services) : ILifecycleParticipa
         steps.Start<FirstRulesCheck>(WithRules, (check, token) => check.RunAsync(token));
         if (!Silo.Options.IsAlone)
         {
+            steps.Start<RestoredShards>(WithRules, (shards, token) => shards.OpenAsync(token));
             steps.Start<Rebalancer>(WithRules, shards => shards.Start());
         }
 

@@ -31,6 +31,7 @@ internal static class OwnershipServices
         services.TryAddSingleton<ShardSurvey>();
         services.TryAddSingleton<HostSearch>();
         services.TryAddSingleton<Rebalancer>();
+        services.TryAddSingleton<RestoredShards>();
         services.TryAddSingleton<UnpackingLimit>();
         services.TryAddSingleton<IGrainDirectoryCache, ShardCache>();
         services.TryAddSingleton<BucketPlacement>();

@@ -53,6 +53,21 @@ public sealed class SnapshotTests
         await AssertLeftAsync(cluster, open: 5, closed: 5);
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public async Task Start_AfterAStop_EndsOnlyWhenTheRestoredShardsAreOpen(short silos)
+    {
+        await UseAndStopAsync(_setup);
+
+        await using var cluster = await ThrottleCluster.StartAsync(_setup with { Silos = silos });
+
+        var shards = cluster.Silos.SelectMany(silo => silo.ServiceProvider.GetRequiredService<OwnedBuckets>().Shards.All);
+        var used = shards.Where(shard => !shard.IsEmpty).ToList();
+        Assert.InRange(used.Count, Users, 2 * Users);
+        Assert.All(used, shard => Assert.Equal(ShardState.Open, shard.State));
+    }
+
     [Fact]
     public async Task Start_AfterAStop_KnowsLeasesIdsAndPauses()
     {
