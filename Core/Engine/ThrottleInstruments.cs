@@ -86,8 +86,8 @@ public sealed class ThrottleInstruments : IDisposable
 
     private static Measurement<long> OfRule((string Rule, long Count) row) => new(row.Count, new KeyValuePair<string, object?>("rule", row.Rule));
 
-    /// <summary>Returns the number of buckets in memory.</summary>
-    internal Func<long> CountBuckets { get; private set; } = static () => 0;
+    /// <summary>Returns the number of buckets for which a stop needs time.</summary>
+    internal Func<long> CountBuckets { get; set; } = static () => 0;
 
     /// <summary>Records how long a request of the sample took.</summary>
     internal void RecordDuration(long nanoseconds, bool isAllowed) =>

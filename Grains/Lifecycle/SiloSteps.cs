@@ -8,6 +8,7 @@ using Throttle.Grains.Buckets;
 using Throttle.Grains.Hosting;
 using Throttle.Grains.Membership;
 using Throttle.Grains.Outages;
+using Throttle.Grains.Ownership;
 using Throttle.Grains.Queues;
 using Throttle.Grains.Regions;
 using Throttle.Grains.Shards;
@@ -118,6 +119,7 @@ internal sealed class SiloSteps(IServiceProvider services) : ILifecycleParticipa
         steps.Start<ClockWatch>(Active, clock => clock.Start());
         steps.Start<FaultWatch>(Active, watch => watch.Start());
         steps.Start<SiloHealth>(Active, health => health.CreateGauge());
+        steps.Start<OwnedBuckets>(Active, owned => Get<ThrottleInstruments>().CountBuckets = () => owned.CountToHandOver);
         if (!Silo.Options.IsAlone)
         {
             steps.Start<SiloRestore>(Active, (restore, token) => restore.StartAsync(token));

@@ -23,7 +23,7 @@ internal sealed class StopGuard(IServiceProvider services, SiloLife life, Contac
     /// <summary>Whether the silo has joined, and its stop has not begun.</summary>
     public bool IsSiloActive => life.Phase == SiloPhase.Active;
 
-    public TimeSpan TimeForBuckets => HandoverTime.Of(services.GetRequiredService<OwnedBuckets>().Count);
+    public TimeSpan TimeForBuckets => HandoverTime.Of(services.GetRequiredService<OwnedBuckets>().CountToHandOver);
 
     /// <summary>Stops the silo in whatever phase it is, or waits for a stop that has begun.</summary>
     public async Task StopSiloAsync()

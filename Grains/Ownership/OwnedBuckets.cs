@@ -79,6 +79,9 @@ internal sealed partial class OwnedBuckets(
     /// <summary>The number of rows that are packed in open shards, because their rules have no room.</summary>
     public long PackedCount => Shards.All.Where(shard => shard.AdmitsKeys).Sum(shard => (long)shard.PackedCount);
 
+    /// <summary>The number of buckets that a stop must hand over, with the packed ones.</summary>
+    public long CountToHandOver => Count + Shards.All.Sum(shard => (long)shard.PackedCount);
+
     public SnapshotReader Reader => field ??= new(this, log);
 
     /// <summary>Answers rare keys; null unless the option is on and the silo runs.</summary>

@@ -167,8 +167,7 @@ internal sealed partial class Rebalancer(
 
     private int CountMostOfStep()
     {
-        var buckets = owned.Count + owned.PackedCount;
-        var bucketsOfShard = buckets / Math.Max(1, owned.Shards.All.Count(shard => shard.HasBuckets));
+        var bucketsOfShard = owned.CountToHandOver / Math.Max(1, owned.Shards.All.Count(shard => shard.HasBuckets));
         return (int)Math.Max(1, BucketsOfStep / Math.Max(1, bucketsOfShard));
     }
 

@@ -1,7 +1,9 @@
 using Microsoft.Extensions.DependencyInjection;
 using Throttle.Core;
+using Throttle.Core.Engine;
 using Throttle.Core.Rules;
 using Throttle.Grains.Buckets;
+using Throttle.Grains.Lifecycle;
 using Throttle.Grains.Outages;
 using Throttle.Grains.Ownership;
 using Throttle.Grains.Shards;
@@ -86,6 +88,18 @@ public sealed class FullSiloTests
         var unpacked = packed - shards.Sum(shard => shard.PackedCount);
         Assert.InRange(unpacked * ShardItem.BytesWithoutData, 1, MemoryBytes / 16);
         await AssertOneLeftAsync(cluster);
+    }
+
+    [Fact]
+    public async Task Stop_WithPackedRows_HasTimeForThem()
+    {
+        await FillAndStopAsync();
+
+        await using var cluster = await ThrottleCluster.StartAsync(Small(MemoryBytes));
+
+        var services = cluster.Silos[0].ServiceProvider;
+        Assert.Equal(TimeSpan.FromSeconds(3), services.GetRequiredService<StopGuard>().TimeForBuckets);
+        Assert.Equal(Users, services.GetRequiredService<ThrottleInstruments>().CountBuckets());
     }
 
     [Fact]
