@@ -1,6 +1,7 @@
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
 using Throttle.Grains.Interfaces;
+using Throttle.Grains.Queues;
 using Throttle.Tests.Simulation.Runtime;
 using Throttle.Tests.Simulation.Stories;
 
@@ -44,7 +45,7 @@ internal sealed class DeliveryWatch(Rule rule, Cluster cluster)
         from item in _deliveries.GroupBy(delivery => (delivery.Key, delivery.Id))
         from repeated in item.SkipLast(1)
         where repeated.IsDone || repeated.Result is null
-        where rule.IsPersisted() || !HasLostItsIds(repeated, item.Last().From)
+        where rule.IsPersisted() || !(HasLostItsIds(repeated, item.Last().From) || WasCrowdedOut(repeated, item.Last().From))
         group repeated by (repeated.Key, repeated.Silo) into repeats
         let most = repeats.Key.Silo.IsAlive && !repeats.All(MeetsASecondOwner) ? 0 : MostTogetherOn(repeats.Key.Silo)
         where repeats.Count() > most
@@ -57,6 +58,14 @@ internal sealed class DeliveryWatch(Rule rule, Cluster cluster)
         var queue = BucketGrainKey.Of(rule.Id, first.Key);
         return cluster.CrashedBuckets.Any(lost => lost.GrainKey == queue && first.From <= lost.At && lost.At <= againAt)
             || cluster.Splits.Exists(split => split.Silo == first.Silo && split.From <= againAt);
+    }
+
+    /// <summary>A queue in memory forgets its ids when newer queues of its silo fill their room, a quarter of that for work.</summary>
+    private bool WasCrowdedOut(Attempt first, long againAt)
+    {
+        var since = cluster.Deliveries.Where(other => other.Silo == first.Silo && first.From <= other.To && other.To <= againAt);
+        var queues = since.DistinctBy(other => (other.Rule, other.Key)).Count();
+        return first.IsDone && queues * QueueMemory.QueueOverhead >= cluster.MaxQueuedBytes / 4;
     }
 
     /// <summary>A write of a silo that was declared dead ends the activation of its successor, as a crash would.</summary>
