@@ -121,7 +121,7 @@ public static class ServeCommand
         }
         catch (OperationCanceledException)
         {
-            return Fail(builder, error, ["The server was stopped before it had started."]);
+            return Fail(builder, error, [ServerStartException.Stopped]);
         }
         catch (Exception e)
         {

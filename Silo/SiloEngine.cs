@@ -232,6 +232,11 @@ public sealed partial class SiloEngine : IEngine, IAsyncDisposable
     public string? FaultOf(Exception e)
     {
         ArgumentNullException.ThrowIfNull(e);
+        if (e is OrleansLifecycleCanceledException)
+        {
+            return ServerStartException.Stopped;
+        }
+
         if (e.GetBaseException() is OrleansConfigurationException { Message: var fault })
         {
             return fault;

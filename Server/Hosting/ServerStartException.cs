@@ -5,6 +5,8 @@ namespace Throttle.Server.Hosting;
 /// <param name="reason">The original exception; null for none.</param>
 public sealed class ServerStartException(IReadOnlyList<string> faults, Exception? reason = null) : Exception(string.Join(Environment.NewLine, faults), reason)
 {
+    internal const string Stopped = "The server was stopped before it had started.";
+
     /// <summary>The faults.</summary>
     public IReadOnlyList<string> Faults { get; } = faults;
 }

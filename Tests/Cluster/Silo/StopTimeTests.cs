@@ -27,6 +27,19 @@ public sealed class StopTimeTests
         Assert.Equal(seconds, server.Services.GetRequiredService<IOptions<HostOptions>>().Value.ShutdownTimeout.TotalSeconds);
     }
 
+    [Fact]
+    public async Task Stop_BetweenTwoStagesOfTheStart_IsNoUnexpectedError()
+    {
+        using var folder = new TempFolder();
+
+        var starting = SiloServer.StartAsync(
+            [("Cluster:Data", folder.PathOf("data"))],
+            addServices: services => services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, SignalAtStart>());
+
+        var failure = await Assert.ThrowsAsync<ServerStartException>(() => starting);
+        Assert.Equal("The server was stopped before it had started.", failure.Message);
+    }
+
     [Theory]
     [InlineData(16, true)]
     [InlineData(17, false)]
@@ -41,5 +54,14 @@ public sealed class StopTimeTests
         _ = isInTime && stop.TrySetResult();
 
         Assert.Equal(isInTime, await waiting);
+    }
+
+    private sealed class SignalAtStart(IHostApplicationLifetime lifetime) : ILifecycleParticipant<ISiloLifecycle>
+    {
+        public void Participate(ISiloLifecycle lifecycle) => lifecycle.Subscribe("signal", ServiceLifecycleStage.First + 1, _ =>
+        {
+            lifetime.StopApplication();
+            return Task.CompletedTask;
+        });
     }
 }
