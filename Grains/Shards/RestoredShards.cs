@@ -8,12 +8,14 @@ namespace Throttle.Grains.Shards;
 /// work, and in a burst they would time out.
 /// </summary>
 /// <remarks>They open on the silo that has restored them, which is fastest. The <see cref="Rebalancer"/> brings them home later.</remarks>
-internal sealed class RestoredShards(SiloContext silo, SiloMemory memory, OwnedBuckets owned, ShardOpener opener, ShardSurvey survey)
+internal sealed class RestoredShards(
+    SiloContext silo, SiloMemory memory, OwnedBuckets owned, ShardOpener opener, ShardSurvey survey, SiloAgents agents)
 {
     private const int ShardsOfStep = 64;
 
     // A silent host holds up every opening, but must not hold up the start.
     private static readonly TimeSpan LongestStandstill = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan LongestStep = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
     public async Task OpenAsync(CancellationToken cancellationToken)
@@ -31,7 +33,7 @@ internal sealed class RestoredShards(SiloContext silo, SiloMemory memory, OwnedB
         return shard is { State: ShardState.Closed, Claim: not null } ? changed : Task.CompletedTask;
     }
 
-    /// <summary>Repeats a step, which returns the number of shards that are left, for as long as these become fewer.</summary>
+    /// <summary>Repeats a step, which returns the number of shards that are left, for as long as these may become fewer.</summary>
     private async Task RepeatAsync(Func<Task<int>> step, CancellationToken cancellationToken)
     {
         var fewest = int.MaxValue;
@@ -43,12 +45,23 @@ internal sealed class RestoredShards(SiloContext silo, SiloMemory memory, OwnedB
             {
                 fewest = left;
                 progressAt = silo.RealTime.GetTimestamp();
+                continue;
             }
-            else
+
+            await PauseAsync(cancellationToken).ConfigureAwait(false);
+            if (await IsAnyRestoringAsync(cancellationToken).ConfigureAwait(false))
             {
-                await PauseAsync(cancellationToken).ConfigureAwait(false);
+                progressAt = silo.RealTime.GetTimestamp();
             }
         }
+    }
+
+    /// <summary>A host that has started later consents to no opening while it still reads the snapshots.</summary>
+    private async Task<bool> IsAnyRestoringAsync(CancellationToken cancellationToken)
+    {
+        var asking = agents.AskAsync<LossReport>(agents.ActiveSilos, agent => agent.GetLossesAsync()!, cancellationToken);
+        var reports = await asking.ConfigureAwait(false);
+        return Array.Exists(reports, report => report?.Phase == MemoryPhase.Restoring);
     }
 
     private async Task<int> OpenStepAsync(CancellationToken cancellationToken)
@@ -61,7 +74,7 @@ internal sealed class RestoredShards(SiloContext silo, SiloMemory memory, OwnedB
         }
 
         var opening = Task.WhenAll(step.Select(WaitForOpeningAsync));
-        await opening.WaitAsync(LongestStandstill, silo.RealTime, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await opening.WaitAsync(LongestStep, silo.RealTime, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return closed.Count();
     }
 
