@@ -21,6 +21,10 @@ internal sealed class RowSweep(SiloContext silo, OwnedBuckets owned)
     private const int CheckedForChange = 4;
     private const int MostMoved = 10_000;
 
+    // Neighboring shards share a dictionary, which never shrinks. If they were unpacked together, each one in turn would grow large.
+    // An odd stride reaches every shard.
+    private const int ShardStride = 1_565;
+
     private static readonly TimeSpan CrowdedPause = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
@@ -85,7 +89,7 @@ internal sealed class RowSweep(SiloContext silo, OwnedBuckets owned)
         var shards = owned.Shards.All;
         for (int visited = 0, moved = 0; visited < shards.Count && moved < MostMoved; visited++)
         {
-            _nextShard = (_nextShard + 1) % shards.Count;
+            _nextShard = (_nextShard + ShardStride) % shards.Count;
             var shard = shards[_nextShard];
             moved += shard.PackedCount > 0 || overfull.Length > 0 ? shard.SweepPacked(overfull) : 0;
         }
