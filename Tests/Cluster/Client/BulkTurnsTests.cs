@@ -53,7 +53,9 @@ public sealed class BulkTurnsTests
 
         Task[] batches = [.. Enumerable.Range(0, 5).Select(_ => _turns.SendAsync(BatchOf(100)))];
 
-        Assert.Equal(2, _sent.Reader.Count);
+        await _sent.Reader.ReadAsync();
+        await _sent.Reader.ReadAsync().AsTask().WaitAsync(Patience.OfCall);
+        Assert.Equal(0, _sent.Reader.Count);
         Assert.DoesNotContain(batches, batch => batch.IsCompleted);
     }
 
