@@ -60,7 +60,7 @@ internal sealed class DeliveryWatch(Rule rule, Cluster cluster)
             || cluster.Splits.Exists(split => split.Silo == first.Silo && split.From <= againAt);
     }
 
-    /// <summary>A queue in memory forgets its ids when newer queues of its silo fill their room, a quarter of that for work.</summary>
+    /// <summary>A queue in memory can forget its ids once newer queues take a quarter of its silo's memory for work.</summary>
     private bool WasCrowdedOut(Attempt first, long againAt)
     {
         var since = cluster.Deliveries.Where(other => other.Silo == first.Silo && first.From <= other.To && other.To <= againAt);
