@@ -6,14 +6,6 @@ internal interface IServerSteps
     /// <summary>Fails if the members of the cluster refuse this silo's connections.</summary>
     Task CheckMembersAsync(CancellationToken cancellationToken);
 
-    void StartHeartbeat();
-
-    Task StopHeartbeatAsync();
-
-    /// <summary>Writes a heartbeat now.</summary>
-    /// <returns>False if that has failed. A server without heartbeats returns true.</returns>
-    Task<bool> TryWriteHeartbeatAsync();
-
     /// <summary>Begins the server's stop, as SIGTERM does.</summary>
     void Stop();
 

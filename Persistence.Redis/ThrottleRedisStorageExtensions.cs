@@ -1,6 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
-using Orleans.Configuration;
 using Orleans.Persistence;
 using Orleans.Serialization;
 using StackExchange.Redis;
@@ -29,8 +28,7 @@ public static class ThrottleRedisStorageExtensions
     public static ISiloBuilder AddThrottleRedisStorage(this ISiloBuilder silo, string connection)
     {
         ArgumentNullException.ThrowIfNull(connection);
-        var address = Parse(connection);
-        return Add(silo, services => new(services, ServiceIdOf(services), address, shared: null));
+        return Add(silo, new RedisSource(connection, nameof(AddThrottleRedisStorage)).CreateLink);
     }
 
     /// <summary>Stores Throttle's grains in the default database of the application's multiplexer.</summary>
@@ -49,28 +47,10 @@ public static class ThrottleRedisStorageExtensions
         this ISiloBuilder silo, Func<IServiceProvider, IConnectionMultiplexer> getMultiplexer)
     {
         ArgumentNullException.ThrowIfNull(getMultiplexer);
-        return Add(silo, services =>
-        {
-            var multiplexer = getMultiplexer(services);
-            return new(services, ServiceIdOf(services), RedisAddress.Of(multiplexer), multiplexer);
-        });
+        return Add(silo, new RedisSource(getMultiplexer).CreateLink);
     }
 
-    private static RedisAddress Parse(string connection)
-    {
-        try
-        {
-            return RedisAddress.Parse(connection);
-        }
-        catch (FormatException e)
-        {
-            throw new ArgumentException($"The connection of AddThrottleRedisStorage {e.Message}", nameof(connection));
-        }
-    }
-
-    private static string ServiceIdOf(IServiceProvider services) => services.GetRequiredService<IOptions<ClusterOptions>>().Value.ServiceId;
-
-    private static ISiloBuilder Add(ISiloBuilder silo, Func<IServiceProvider, ProviderRecords> create)
+    internal static ISiloBuilder Add(ISiloBuilder silo, Func<IServiceProvider, LazyRedisLink> createLink)
     {
         ArgumentNullException.ThrowIfNull(silo);
         if (!silo.Services.Any(service => service.ServiceType == typeof(ProviderRecords)))
@@ -80,7 +60,7 @@ public static class ThrottleRedisStorageExtensions
                 services => new RecordCodec(services.GetRequiredService<Serializer>(), RedisProvider.FindSerializer(services)));
         }
 
-        silo.Services.AddSingleton(create);
+        silo.Services.AddSingleton(services => new ProviderRecords(services, createLink(services)));
         return silo.AddThrottleGrains();
     }
 

@@ -2,22 +2,14 @@ using Microsoft.Extensions.Hosting;
 using Throttle.Grains;
 using Throttle.Server.RuleFiles;
 using Throttle.Silo.Data;
-using Throttle.Silo.Stores;
 
 namespace Throttle.Silo;
 
 /// <summary>Runs those steps of a server that apply to its kind of store.</summary>
-internal sealed class ServerSteps(
-    IHostApplicationLifetime lifetime, MemberCheck? check, MemberWatch? watch, DataFolder? folder, RuleFile? rules) : IServerSteps
+internal sealed class ServerSteps(IHostApplicationLifetime lifetime, MemberCheck? check, DataFolder? folder, RuleFile? rules) : IServerSteps
 {
     public Task CheckMembersAsync(CancellationToken cancellationToken) =>
         check?.CheckAsync(cancellationToken) ?? Task.CompletedTask;
-
-    public void StartHeartbeat() => watch?.Start();
-
-    public Task StopHeartbeatAsync() => watch?.StopAsync() ?? Task.CompletedTask;
-
-    public Task<bool> TryWriteHeartbeatAsync() => watch?.TryGiveSignAsync() ?? Task.FromResult(true);
 
     public void Stop() => lifetime.StopApplication();
 

@@ -1,7 +1,9 @@
 using System.Net;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 using OpenTelemetry.Trace;
 using Orleans.Configuration;
 using Orleans.Dashboard;
@@ -15,6 +17,7 @@ using Throttle.Core.Engine;
 using Throttle.Core.Time;
 using Throttle.Grains;
 using Throttle.Grains.Membership;
+using Throttle.Grains.MemberTables;
 using Throttle.Grains.Storage;
 using Throttle.Grains.Stores;
 using Throttle.Grains.Upkeep;
@@ -85,15 +88,14 @@ internal sealed class SiloSetup(
 
     private ServerSteps CreateSteps(IServiceProvider services)
     {
-        var watch = services.GetService<MemberWatch>();
-        watch?.Attach();
+        store?.LogTo(services.GetRequiredService<ILogger<SharedStore>>());
         var rules = services.GetService<RuleFile>();
         if (data is not null)
         {
             rules?.MissedEdit = new(data.Path);
         }
 
-        return new(services.GetRequiredService<IHostApplicationLifetime>(), services.GetService<MemberCheck>(), watch, data, rules);
+        return new(services.GetRequiredService<IHostApplicationLifetime>(), services.GetService<MemberCheck>(), data, rules);
     }
 
     private void AddExtras(ISiloBuilder silo, IConfiguration orleans, EngineContext context)
@@ -160,7 +162,9 @@ internal sealed class SiloSetup(
             return;
         }
 
-        RestoringMembershipTable.AddTo(silo, store);
+        silo.Configure<SiloOptions>(named => named.SiloName ??= $"{ServerRows.ServerName}{Guid.NewGuid().ToString("N")[..5]}");
+        silo.Services.AddSingleton<IMemberStore>(store);
+        RestoringMembershipTable.AddTo(silo.Services, JoinSettings.OfServer);
     }
 
     private void AddStorage(ISiloBuilder silo, bool hasRuleFile)
@@ -188,7 +192,7 @@ internal sealed class SiloSetup(
         {
             var kind = new ServerStore(store.Address is RedisAddress ? ServerStore.Redis : ServerStore.Postgres);
             silo.Services.AddSingleton(kind).AddSingleton<IGrainPropertiesProvider>(kind);
-            silo.Services.AddSingleton(provider => ActivatorUtilities.CreateInstance<MemberWatch>(provider, store));
+            silo.Services.TryAddSingleton<MemberWatch>();
         }
     }
 

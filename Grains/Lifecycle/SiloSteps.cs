@@ -7,6 +7,7 @@ using Throttle.Core.Engine;
 using Throttle.Grains.Buckets;
 using Throttle.Grains.Hosting;
 using Throttle.Grains.Membership;
+using Throttle.Grains.MemberTables;
 using Throttle.Grains.Outages;
 using Throttle.Grains.Ownership;
 using Throttle.Grains.Queues;
@@ -79,6 +80,7 @@ internal sealed class SiloSteps(IServiceProvider services) : ILifecycleParticipa
 
     private void ListJoin(StepList steps)
     {
+        steps.Start<MemberWatch>(BeforeOrleans, watch => watch.CountHeartbeats());
         steps.Start<StartCheck>(BeforeOrleans, (check, token) => check.CheckStoreAsync(token));
         steps.Start<IServerSteps>(BeforeRow, (server, token) => server.CheckMembersAsync(token));
         steps.Start<SiloLife>(Row, life => life.Enter(SiloPhase.Joining));
@@ -87,7 +89,7 @@ internal sealed class SiloSteps(IServiceProvider services) : ILifecycleParticipa
         steps.Start<StartCheck>(AfterRow, (check, token) => check.CheckImportAsync(token));
         steps.Start<StoreWatch>(Providers, watch => watch.Start());
         steps.Start<StoreRisks>(Providers, (risks, _) => risks.StartAsync());
-        steps.Start<IServerSteps>(Providers, server => server.StartHeartbeat());
+        steps.Start<MemberWatch>(Providers, watch => watch.Start());
         if (Get<HostMembership>().MayBeMixed)
         {
             steps.Start<ThrottleDirectory>(Peers, (directory, token) => directory.CheckJoinAsync(token));
@@ -199,7 +201,7 @@ internal sealed class SiloSteps(IServiceProvider services) : ILifecycleParticipa
         steps.Stop<ClusterContact>(AfterDirectory, (contact, _) => contact.StopAsync());
         steps.Stop<StoreWatch>(Providers, (watch, _) => watch.StopAsync());
         steps.Stop<StoreRisks>(Providers, (risks, _) => risks.StopAsync());
-        steps.Stop<IServerSteps>(Providers, (server, _) => server.StopHeartbeatAsync());
+        steps.Stop<MemberWatch>(Providers, (watch, _) => watch.StopAsync());
         steps.Stop<FailedStart>(First, start => start.NoteStop());
     }
 

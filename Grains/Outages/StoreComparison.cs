@@ -1,21 +1,22 @@
 using Throttle.Client;
 using Throttle.Core.Time;
 using Throttle.Grains.Membership;
+using Throttle.Grains.MemberTables;
 using Throttle.Grains.Shards;
 
 namespace Throttle.Grains.Outages;
 
 /// <summary>Finds out whether the store works for this silo, and whether it does for others. Safe for concurrent use.</summary>
 internal sealed class StoreComparison(
-    SiloContext silo, IStorageProbe probe, SiloAgents agents, ShardHomes homes, ILocalSiloDetails self, IServerSteps? server = null)
+    SiloContext silo, IStorageProbe probe, SiloAgents agents, ShardHomes homes, ILocalSiloDetails self, MemberWatch? heartbeat = null)
 {
     private const int MostAsked = 3;
 
-    /// <summary>Whether the store answers a read. A server also writes its heartbeat, which a read-only replica refuses.</summary>
+    /// <summary>Whether the store answers a read. A silo with a heartbeat also writes one, which a read-only replica refuses.</summary>
     public async Task<bool> WorksAsync()
     {
         var reading = probe.CheckAsync(CancellationToken.None);
-        var writing = server?.TryWriteHeartbeatAsync() ?? Task.FromResult(true);
+        var writing = heartbeat?.TryGiveSignAsync() ?? Task.FromResult(true);
         return await reading.ConfigureAwait(false) is null && await writing.ConfigureAwait(false);
     }
 

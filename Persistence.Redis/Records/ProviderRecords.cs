@@ -1,6 +1,4 @@
 using System.Runtime.CompilerServices;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 using StackExchange.Redis;
 using Throttle.Grains.Storage;
 
@@ -10,23 +8,19 @@ namespace Throttle.Persistence.Redis;
 /// The records of an application's silo. Orleans' provider reads and writes them, and <see cref="RedisRecords"/> lists and deletes them.
 /// </summary>
 /// <param name="services">The silo's services.</param>
-/// <param name="serviceId">The service whose records are used.</param>
-/// <param name="address">The store.</param>
-/// <param name="shared">The application's multiplexer; null to connect at the first call.</param>
-internal sealed class ProviderRecords(IServiceProvider services, string serviceId, RedisAddress address, IConnectionMultiplexer? shared)
-    : IRecords, IAsyncDisposable, IDisposable
+/// <param name="redis">The link, which this object closes.</param>
+internal sealed class ProviderRecords(IServiceProvider services, LazyRedisLink redis) : IRecords, IAsyncDisposable, IDisposable
 {
     private static readonly string[] Writing = ["EVAL", "EVALSHA", "HGET", "HSET", "HMSET"];
 
     // The provider keeps its first multiplexer, and a failover brings a new one.
     private readonly ConditionalWeakTable<IConnectionMultiplexer, Task<RawProvider>> _providers = [];
-    private readonly Lock _gate = new();
-    private Task<Connection>? _connecting;
+    private Connection? _connection;
 
     // The provider writes with that command, and a server with HSET.
     private volatile bool _lacksHmset;
 
-    public RedisAddress Address => address;
+    public RedisAddress Address => redis.Address;
 
     public async Task<RawRecord?> ReadAsync(RecordName name)
     {
@@ -81,16 +75,9 @@ internal sealed class ProviderRecords(IServiceProvider services, string serviceI
         return needed.Length == 0 ? null : link.Refuse(needed).Message;
     }
 
-    public async ValueTask DisposeAsync()
-    {
-        if (_connecting is { IsCompletedSuccessfully: true } connected)
-        {
-            var connection = await connected.ConfigureAwait(false);
-            await connection.Link.DisposeAsync().ConfigureAwait(false);
-        }
-    }
+    public ValueTask DisposeAsync() => redis.DisposeAsync();
 
-    public void Dispose() => DisposeAsync().AsTask().Ignore();
+    public void Dispose() => redis.Dispose();
 
     private async Task<T> RunAsync<T>(Func<RawProvider, Task<T>> command)
     {
@@ -99,32 +86,22 @@ internal sealed class ProviderRecords(IServiceProvider services, string serviceI
 
         async Task<T> RunOnAsync(IDatabase database)
         {
-            var starting = _providers.GetValue(database.Multiplexer, redis => RawProvider.StartAsync(services, serviceId, redis));
+            var starting = _providers.GetValue(database.Multiplexer, client => RawProvider.StartAsync(services, redis.ServiceId, client));
             var provider = await starting.ConfigureAwait(false);
             return await command(provider).ConfigureAwait(false);
         }
     }
 
-    private Task<Connection> ConnectOnceAsync()
+    private async ValueTask<Connection> ConnectOnceAsync()
     {
-        lock (_gate)
+        if (_connection is { } known)
         {
-            if (_connecting is null or { IsFaulted: true })
-            {
-                _connecting = ConnectAsync();
-            }
-
-            return _connecting;
+            return known;
         }
-    }
 
-    private async Task<Connection> ConnectAsync()
-    {
-        var link = shared is null
-            ? await RedisLink.OpenAsync(address, RedisRecords.UnusedKeyOf(serviceId)).ConfigureAwait(false)
-            : new(address, new ApplicationConnection(shared), RedisRecords.UnusedKeyOf(serviceId));
-        link.LogTo(services.GetRequiredService<ILogger<ProviderRecords>>());
-        return new(link, new(link, serviceId, TimeProvider.System));
+        var link = await redis.GetAsync().ConfigureAwait(false);
+        Interlocked.CompareExchange(ref _connection, new(link, new(link, redis.ServiceId, TimeProvider.System)), null);
+        return _connection;
     }
 
     private sealed record Connection(RedisLink Link, RedisRecords Records);

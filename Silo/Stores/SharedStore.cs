@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Throttle.Grains.MemberTables;
 using Throttle.Grains.Storage;
 using Throttle.Grains.Stores;
 using Throttle.Persistence.Redis;
@@ -6,7 +7,7 @@ using Throttle.Persistence.Redis;
 namespace Throttle.Silo.Stores;
 
 /// <summary>A connection to the store of a cluster, which holds its records and its membership table.</summary>
-internal abstract class SharedStore(StoreAddress address, IMemberRows members) : IRecords, IAsyncDisposable
+internal abstract class SharedStore(StoreAddress address, IMemberRows members) : IRecords, IMemberStore, IAsyncDisposable
 {
     public StoreAddress Address => address;
 

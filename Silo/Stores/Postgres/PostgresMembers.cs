@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Text.Json;
 using Npgsql;
+using Throttle.Grains.MemberTables;
 
 namespace Throttle.Silo.Stores;
 

@@ -6,7 +6,7 @@ namespace Throttle.Silo.Stores;
 
 /// <summary>The records and the membership table of a cluster of servers, on one connection to Redis.</summary>
 internal sealed class RedisStore(RedisLink link, string serviceId, TimeProvider time)
-    : SharedStore(link.Address, new RedisMembers(link, serviceId))
+    : SharedStore(link.Address, new RedisMembers(() => Task.FromResult(link), serviceId))
 {
     private readonly RedisRecords _records = new(link, serviceId, time);
 

@@ -6,6 +6,7 @@ using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.Serialization.Configuration;
 using Throttle.Grains;
+using Throttle.Grains.MemberTables;
 using Throttle.Silo.Stores;
 
 namespace Throttle.Tests.Cluster.Harness;

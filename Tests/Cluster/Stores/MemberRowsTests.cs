@@ -2,6 +2,7 @@ using System.Net;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Orleans.Configuration;
+using Throttle.Grains.MemberTables;
 using Throttle.Grains.Stores;
 using Throttle.Persistence.Redis;
 using Throttle.Silo.Stores;

@@ -3,11 +3,11 @@ using Microsoft.Extensions.DependencyInjection;
 using Orleans.Configuration;
 using Throttle.Core.Time;
 using Throttle.Grains.Membership;
+using Throttle.Grains.MemberTables;
 using Throttle.Grains.Storage;
 using Throttle.Persistence.Redis;
 using Throttle.Server.Hosting;
 using Throttle.Silo.Stores;
-using Throttle.Silo.Stores.Membership;
 using Throttle.Tests.Cluster.Upkeep;
 
 namespace Throttle.Tests.Cluster.Stores;
@@ -49,7 +49,7 @@ public sealed class RollCallTests
         }
 
         await ListAsync(store, "slow", MemberRowsTests.Row(1, Now, Server));
-        var fault = await Assert.ThrowsAsync<ServerStartException>(() => RunAsync(
+        var fault = await Assert.ThrowsAsync<OrleansConfigurationException>(() => RunAsync(
             new RollCall(store, _time).AwaitMembersAsync(Self, "slow", OptionsOf(30, longest: 10), Answering(() => null), (_, _) => { }, default)));
         Assert.Contains("127.0.0.1:1 have given no sign", fault.Message, StringComparison.Ordinal);
     }

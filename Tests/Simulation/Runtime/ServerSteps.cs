@@ -7,14 +7,6 @@ internal sealed class ServerSteps(Silo silo) : IServerSteps
 {
     public Task CheckMembersAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public void StartHeartbeat()
-    {
-    }
-
-    public Task StopHeartbeatAsync() => Task.CompletedTask;
-
-    public Task<bool> TryWriteHeartbeatAsync() => Task.FromResult(true);
-
     public void Stop() => silo.LeaveLater();
 
     public void ReportRules()

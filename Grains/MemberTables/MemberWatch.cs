@@ -1,21 +1,19 @@
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Throttle.Client;
-using Throttle.Grains;
 using Throttle.Grains.Stores;
 
-namespace Throttle.Silo.Stores;
+namespace Throttle.Grains.MemberTables;
 
-/// <summary>Writes a server's heartbeats, and has members and rules checked for lost writes.</summary>
+/// <summary>Writes a silo's heartbeats, and has members and rules checked for lost writes.</summary>
 internal sealed class MemberWatch(
-    SharedStore store,
-    StoreCircuit circuit,
-    BucketWriteBack buckets,
     IMembershipTable table,
     ILocalSiloDetails self,
     SiloContext context,
     IOptions<MembershipTiming> timing,
-    ILogger<MemberWatch> log) : IDisposable
+    ILogger<MemberWatch> log,
+    StoreCircuit? circuit = null,
+    BucketWriteBack? buckets = null) : IDisposable
 {
     private const int SecondsBetweenChecks = 30;
     private readonly BackgroundLoops _loops = new(context.RealTime, log);
@@ -23,16 +21,12 @@ internal sealed class MemberWatch(
     private int? _checkedVersion;
     private int? _seenVersion;
 
-    /// <summary>Connects the store with the silo's log and status. Call it before the silo starts.</summary>
-    public void Attach()
-    {
-        store.LogTo(log);
-        circuit.Heartbeats = 0;
-    }
-
     public Task StopAsync() => _loops.CancelAsync();
 
     public void Dispose() => _loops.Dispose();
+
+    /// <summary>Lets the silo report its heartbeats. Call it before the silo answers others.</summary>
+    public void CountHeartbeats() => circuit?.Heartbeats = 0;
 
     public void Start()
     {
@@ -51,7 +45,7 @@ internal sealed class MemberWatch(
         await writing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (writing.IsCompletedSuccessfully)
         {
-            circuit.Heartbeats++;
+            circuit?.Heartbeats += 1;
         }
 
         return writing.IsCompletedSuccessfully;
@@ -70,7 +64,7 @@ internal sealed class MemberWatch(
             // A repair skips a version.
             if (version - _seenVersion > 1)
             {
-                buckets.Request();
+                buckets?.Request();
             }
 
             _seenVersion = version;

@@ -1,6 +1,6 @@
 using Throttle.Grains.Membership;
 
-namespace Throttle.Silo.Stores;
+namespace Throttle.Grains.MemberTables;
 
 /// <summary>The pauses that a join must wait for. Only tests change them.</summary>
 internal sealed class MembershipTiming

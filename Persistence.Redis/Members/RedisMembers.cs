@@ -1,12 +1,12 @@
 using System.Text.Json;
 using StackExchange.Redis;
-using Throttle.Persistence.Redis;
+using Throttle.Grains.MemberTables;
 
-namespace Throttle.Silo.Stores;
+namespace Throttle.Persistence.Redis;
 
 /// <summary>The membership tables in the layout of Orleans' provider: one hash for each cluster, with the version and a JSON field for each silo.</summary>
 /// <remarks>Orleans' own provider keeps its first connection for ever, so it could not follow a new primary.</remarks>
-internal sealed class RedisMembers(RedisLink link, string serviceId) : IMemberRows
+internal sealed class RedisMembers(Func<Task<RedisLink>> connect, string serviceId) : IMemberRows
 {
     private const string VersionField = "Version";
     private const string CreateScript = "return redis.call('HGET', KEYS[1], 'Version') or redis.call('HSET', KEYS[1], 'Version', 0)";
@@ -25,6 +25,7 @@ internal sealed class RedisMembers(RedisLink link, string serviceId) : IMemberRo
 
     public async Task<IReadOnlyCollection<string>> ListClustersAsync()
     {
+        var link = await connect().ConfigureAwait(false);
         var (start, scan, clusters) = (TableOf(""), new RedisScan(link), new HashSet<string>(StringComparer.Ordinal));
         string? cursor = null;
         do
@@ -37,10 +38,11 @@ internal sealed class RedisMembers(RedisLink link, string serviceId) : IMemberRo
         return clusters;
     }
 
-    public Task CreateAsync(string clusterId) => link.EvaluateAsync(CreateScript, TableOf(clusterId));
+    public Task CreateAsync(string clusterId) => EvaluateAsync(CreateScript, clusterId);
 
     public async Task<MembershipTableData?> ReadAsync(string clusterId)
     {
+        var link = await connect().ConfigureAwait(false);
         var fields = await link.RunAsync(
             database => RedisErrors.OfHashAsync(database.HashGetAllAsync(TableOf(clusterId), CommandFlags.DemandMaster))).ConfigureAwait(false);
         try
@@ -51,17 +53,21 @@ internal sealed class RedisMembers(RedisLink link, string serviceId) : IMemberRo
         }
         catch (Exception e) when (e is JsonException or KeyNotFoundException or InvalidOperationException or InvalidCastException or FormatException)
         {
-            throw link.Address.Failure($"its key '{TableOf(clusterId)}' is no membership table; use another --service-id", isRefusal: true);
+            throw link.Address.Failure($"its key '{TableOf(clusterId)}' is no membership table; use another service id", isRefusal: true);
         }
     }
 
-    public async Task<bool> WriteAsync(string clusterId, int expected, int version, IReadOnlyList<MembershipEntry> rows) => (bool)await link.EvaluateAsync(
-        WriteScript, TableOf(clusterId), [expected, version, .. rows.SelectMany(row => (RedisValue[])[row.SiloAddress.ToString(), JsonOf(row)])]).ConfigureAwait(false);
+    public async Task<bool> WriteAsync(string clusterId, int expected, int version, IReadOnlyList<MembershipEntry> rows) => (bool)await EvaluateAsync(
+        WriteScript, clusterId, [expected, version, .. rows.SelectMany(row => (RedisValue[])[row.SiloAddress.ToString(), JsonOf(row)])]).ConfigureAwait(false);
 
     public Task ConfirmAsync(string clusterId, SiloAddress silo, DateTime aliveAt) =>
-        link.EvaluateAsync(ConfirmScript, TableOf(clusterId), silo.ToString(), JsonSerializer.Serialize(MemberRow.AsUtc(aliveAt)));
+        EvaluateAsync(ConfirmScript, clusterId, silo.ToString(), JsonSerializer.Serialize(MemberRow.AsUtc(aliveAt)));
 
-    public Task RemoveAsync(string clusterId, SiloAddress silo) => link.RunAsync(database => database.HashDeleteAsync(TableOf(clusterId), silo.ToString()));
+    public async Task RemoveAsync(string clusterId, SiloAddress silo)
+    {
+        var link = await connect().ConfigureAwait(false);
+        await link.RunAsync(database => database.HashDeleteAsync(TableOf(clusterId), silo.ToString())).ConfigureAwait(false);
+    }
 
     private static string JsonOf(MembershipEntry row) => JsonSerializer.Serialize(new
     {
@@ -94,6 +100,12 @@ internal sealed class RedisMembers(RedisLink link, string serviceId) : IMemberRo
     private static SiloAddress SiloOf(JsonElement silo) => SiloAddress.FromParsableString(silo.GetProperty("SiloAddress").GetString()!);
 
     private static DateTime TimeOf(JsonElement parent, string name) => parent.GetProperty(name).GetDateTimeOffset().UtcDateTime;
+
+    private async Task<RedisResult> EvaluateAsync(string script, string clusterId, params RedisValue[] values)
+    {
+        var link = await connect().ConfigureAwait(false);
+        return await link.EvaluateAsync(script, TableOf(clusterId), values).ConfigureAwait(false);
+    }
 
     private string TableOf(string clusterId) => $"{serviceId}/members/{clusterId}";
 }

@@ -1,21 +1,16 @@
 using Orleans.Configuration;
 using Throttle.Core.Time;
-using Throttle.Server.Hosting;
-using Throttle.Silo.Stores.Membership;
 using static Throttle.Grains.Membership.ServerRows;
 
-namespace Throttle.Silo.Stores;
+namespace Throttle.Grains.MemberTables;
 
 /// <summary>Finds out whether the silos in a membership table use this store, before Orleans would gossip to them.</summary>
 /// <remarks>
 /// A copy of a store lists the silos of the original, which may well be alive. Only a silo that uses this store changes its row here. Servers do so
 /// every <see cref="SignInterval"/>; other silos and earlier releases do at an interval that the table does not tell.
 /// </remarks>
-internal sealed class RollCall(SharedStore store, TimeProvider time)
+internal sealed class RollCall(IMemberStore store, TimeProvider time)
 {
-    private const string LockedOut = "They are running, so they may have lost access to the store, as after a new password. "
-        + "Restore their access, or stop them. If the store is a copy, use another --cluster-id";
-
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
     // The times in the table are by other clocks, and silos need this long to follow a failover. So even an old row is watched for this time.
@@ -24,6 +19,11 @@ internal sealed class RollCall(SharedStore store, TimeProvider time)
     // Orleans' default interval between signs, which other silos are taken to have. The longest --alive-interval is ten minutes.
     private static readonly TimeSpan UsualInterval = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan LongestInterval = TimeSpan.FromMinutes(10);
+
+    public JoinSettings Settings { get; init; } = JoinSettings.OfServer;
+
+    private string LockedOut => "They are running, so they may have lost access to the store, as after a new password. "
+        + $"Restore their access, or stop them. If the store is a copy, use another {Settings.ClusterId}";
 
     private DateTime Now => time.GetUtcNow().UtcDateTime;
 
@@ -34,7 +34,7 @@ internal sealed class RollCall(SharedStore store, TimeProvider time)
     /// <param name="silent">Calls the silos.</param>
     /// <param name="report">Receives the silent silos, and a sentence on what follows.</param>
     /// <param name="cancellationToken">Ends the start.</param>
-    /// <exception cref="ServerStartException">The longest wait is over.</exception>
+    /// <exception cref="OrleansConfigurationException">The longest wait is over.</exception>
     public async Task AwaitMembersAsync(
         SiloAddress self, string clusterId, ClusterMembershipOptions options, SilentSilos silent, Action<string, string> report,
         CancellationToken cancellationToken)
@@ -129,9 +129,14 @@ internal sealed class RollCall(SharedStore store, TimeProvider time)
         ? watch.Elapsed >= 3 * interval || (watch.Elapsed >= WatchFor(row) && watch.SilenceOf(row) >= 2 * LeastWatch)
         : watch.Elapsed >= WatchFor(row) && watch.SilenceOf(row) >= 3 * UsualInterval;
 
-    private ServerStartException NoSign(string silos, TimeSpan longest, bool areLockedOut) => new([
-        $"The silos at {silos} have given no sign of life in {store.Address} for {Durations.Format(longest.Ticks)} (--join-timeout). "
-        + (areLockedOut ? $"{LockedOut}." : "If they have crashed, or if the store is a copy, use another --cluster-id or a longer --join-timeout.")]);
+    private OrleansConfigurationException NoSign(string silos, TimeSpan longest, bool areLockedOut)
+    {
+        var advice = areLockedOut
+            ? LockedOut
+            : $"If they have crashed, or if the store is a copy, use another {Settings.ClusterId} or a longer {Settings.Timeout}";
+        var time = Durations.Format(longest.Ticks);
+        return new($"The silos at {silos} have given no sign of life in {store.Address} for {time} ({Settings.Timeout}). {advice}.");
+    }
 
     private async Task<(int Version, List<MembershipEntry> Rows)> ReadAsync(string clusterId) => await store.Members.ReadAsync(clusterId).ConfigureAwait(false) is { } table
         ? (table.Version.Version, [.. table.Members.Select(member => member.Item1).Where(row => row.Status != SiloStatus.Dead)])

@@ -1,18 +1,20 @@
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Throttle.Grains.Membership;
 using Throttle.Grains.Stores;
 
-namespace Throttle.Silo.Stores;
+namespace Throttle.Grains.MemberTables;
 
 /// <summary>
-/// The membership table of a server. It writes the table back when the store has lost it, or has failed over to an older one. Orleans would ignore
+/// A membership table that is written back when the store has lost it, or has failed over to an older one. Orleans would ignore
 /// the older table for ever, and the next silo to start would found a second cluster in it.
 /// </summary>
 internal sealed partial class RestoringMembershipTable(
-    SharedStore store,
+    IMemberStore store,
+    JoinSettings settings,
     ILocalSiloDetails self,
     ClusterMembershipOptions options,
     MembershipTiming timing,
@@ -28,11 +30,13 @@ internal sealed partial class RestoringMembershipTable(
     private readonly Lock _gate = new();
     private volatile MembershipTableData? _known;
 
-    public static void AddTo(ISiloBuilder silo, SharedStore store)
+    /// <summary>Registers the table and its heartbeat, in the registered <see cref="IMemberStore"/>.</summary>
+    public static void AddTo(IServiceCollection silo, JoinSettings settings)
     {
-        silo.Configure<SiloOptions>(named => named.SiloName ??= $"{ServerRows.ServerName}{Guid.NewGuid().ToString("N")[..5]}");
-        silo.Services.AddSingleton<IMembershipTable>(services => new RestoringMembershipTable(
-            store,
+        silo.TryAddSingleton<MemberWatch>();
+        silo.AddSingleton<IMembershipTable>(services => new RestoringMembershipTable(
+            services.GetRequiredService<IMemberStore>(),
+            settings,
             services.GetRequiredService<ILocalSiloDetails>(),
             services.GetRequiredService<IOptions<ClusterMembershipOptions>>().Value,
             services.GetRequiredService<IOptions<MembershipTiming>>().Value,
@@ -96,7 +100,7 @@ internal sealed partial class RestoringMembershipTable(
 
     public Task UpdateIAmAlive(MembershipEntry entry) => store.Members.ConfirmAsync(self.ClusterId, entry.SiloAddress, entry.IAmAliveTime);
 
-    public Task DeleteMembershipTableEntries(string clusterId) => throw new NotSupportedException("A server never deletes its membership table.");
+    public Task DeleteMembershipTableEntries(string clusterId) => throw new NotSupportedException("A silo never deletes its membership table.");
 
     public async Task CleanupDefunctSiloEntries(DateTimeOffset beforeDate)
     {
@@ -121,6 +125,12 @@ internal sealed partial class RestoringMembershipTable(
             return false;
         }
 
+        if (entry.SiloAddress.Equals(self.SiloAddress))
+        {
+            entry = entry.With(entry.Status, entry.IAmAliveTime);
+            ServerRows.Mark(entry);
+        }
+
         return await store.Members.WriteAsync(self.ClusterId, next.Version - 1, next.Version, [entry]).ConfigureAwait(false);
     }
 
@@ -133,7 +143,7 @@ internal sealed partial class RestoringMembershipTable(
             return;
         }
 
-        await new RollCall(store, time).AwaitMembersAsync(
+        await new RollCall(store, time) { Settings = settings }.AwaitMembersAsync(
             self.SiloAddress,
             self.ClusterId,
             options,

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Throttle.Silo.Stores;
+namespace Throttle.Grains.MemberTables;
 
 /// <summary>Builds and copies the rows of a membership table.</summary>
 internal static class MemberRow

@@ -1,4 +1,4 @@
-namespace Throttle.Silo.Stores;
+namespace Throttle.Grains.MemberTables;
 
 /// <summary>The membership tables of one service, in the layout that Orleans' provider for the store reads. A failure is an <see cref="IOException"/>.</summary>
 internal interface IMemberRows

@@ -1,6 +1,6 @@
 using Throttle.Grains.Membership;
 
-namespace Throttle.Silo.Stores.Membership;
+namespace Throttle.Grains.MemberTables;
 
 /// <summary>
 /// Calls the silos that write no heartbeat to this store. One that answers has either lost access to it, as after a new password, or uses the

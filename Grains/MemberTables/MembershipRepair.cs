@@ -1,4 +1,4 @@
-namespace Throttle.Silo.Stores;
+namespace Throttle.Grains.MemberTables;
 
 /// <summary>Decides whether a membership table has lost writes, and which rows repair it. A silo's status only ever advances, so the later one wins.</summary>
 internal static class MembershipRepair
