@@ -30,6 +30,9 @@ internal sealed partial class ClusterFormat(
     /// <summary>The format from which all spellings of a request share a key.</summary>
     public const int SharedKeys = 5;
 
+    /// <summary>Silos tell which rules they declare, and the rules keep the marks of declarations.</summary>
+    public const int DeclaredRules = 5;
+
     /// <summary>The newest format that this version reads.</summary>
     public const int Latest = 5;
 

@@ -34,6 +34,14 @@ public sealed record RuleSetWire(
     [Id(5)]
     public PastLimitsWire[]? Past { get; init; }
 
+    /// <summary>The fingerprints of the rules that silos have declared, in the order of their first sight; null for none.</summary>
+    [Id(6)]
+    public string[]? Declarations { get; init; }
+
+    /// <summary>The fingerprint of the declared rules that were last put in force; null for none. Other edits keep it.</summary>
+    [Id(7)]
+    public string? Declared { get; init; }
+
     /// <summary>Converts a set to its wire form.</summary>
     public static RuleSetWire From(RuleSet set)
     {

@@ -73,6 +73,7 @@ public sealed class BucketGrainOptions
     public int MonitoredKeys { get; set; }
 
     /// <summary>The first rules of a cluster that has none yet; empty by default. A cluster that has rules keeps them, and warns if these were edited.</summary>
+    /// <remarks>Rules from <c>AddThrottleSiloRules</c> follow deployments instead.</remarks>
     public RuleSet FirstRules { get; set; } = RuleSet.Empty;
 
     /// <summary>
@@ -95,6 +96,9 @@ public sealed class BucketGrainOptions
 
     /// <summary>Whether to log that edited <see cref="FirstRules"/> have no effect. A server's may be the samples, or a file that it follows.</summary>
     internal bool WarnsOfIgnoredRules { get; set; } = true;
+
+    /// <summary>Whether the start of a silo with the newest declaration undoes other edits. It does unless the rules are in code.</summary>
+    internal bool UndoesEditsAtStart { get; set; } = true;
 
     /// <summary>Whether to log that the storage cannot be swept. The test kit's ends with its test.</summary>
     internal bool WarnsOfUnsweptStorage { get; set; } = true;

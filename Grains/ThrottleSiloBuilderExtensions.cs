@@ -106,7 +106,9 @@ public static class ThrottleSiloBuilderExtensions
         services.AddSingleton<IConfigureGrainContextProvider>(provider => provider.GetRequiredService<TwinGuard>());
         services.TryAddSingleton<CallProbe>();
         services.AddSingleton<ICallProbe>(provider => provider.GetRequiredService<CallProbe>());
-        services.TryAddSingleton<RuleSourceWatch>();
+        services.TryAddSingleton<DeclaredRules>();
+        services.TryAddSingleton<DeploymentRound>();
+        services.TryAddSingleton<DeploymentWatch>();
         services.TryAddSingleton<FirstRulesCheck>();
         EngineChoice.RemoveLocal<IBucketList>(services);
         EngineChoice.RemoveLocal<IRecentDecisions>(services);

@@ -9,12 +9,35 @@ using Throttle.Hosting.Configuration;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>Gives a silo with <c>AddThrottleGrains</c> its rules from the application's configuration.</summary>
+/// <summary>Declares the rules of a silo with <c>AddThrottleGrains</c>, so that they follow deployments.</summary>
+/// <remarks>
+/// A declared rule exists while a silo that declares it runs. Where declarations differ, the one that the cluster first saw most recently
+/// wins. Each change of the result replaces all other rules, but no overrides.
+/// </remarks>
 public static class ThrottleSiloRulesExtensions
 {
+    /// <summary>Declares rules in code. An edit, such as one in the console, lasts until a deployment changes the rules.</summary>
+    /// <param name="services">The silo's services.</param>
+    /// <param name="rules">One or more rules; see <see cref="LimitBy"/>.</param>
+    /// <exception cref="ArgumentException">There is no rule, so nothing would be limited.</exception>
+    /// <exception cref="InvalidRulesException">The rules are invalid; every fault is listed.</exception>
+    public static IServiceCollection AddThrottleSiloRules(this IServiceCollection services, params IReadOnlyList<Rule> rules)
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        ArgumentNullException.ThrowIfNull(rules);
+        if (rules.Count == 0)
+        {
+            throw new ArgumentException("There are no rules; pass at least one, or a configuration section.", nameof(rules));
+        }
+
+        var declared = new LocalRules(rules);
+        services.Configure<BucketGrainOptions>(grains => grains.UndoesEditsAtStart = false);
+        return StartChecks.AddSiloRules(services, nameof(AddThrottleSiloRules), _ => declared);
+    }
+
     /// <summary>
-    /// Makes a section the source of the cluster's rules. The silo puts them in force when it starts, and when a reload changes them. That replaces
-    /// all other rules, but no overrides. A faulty reload changes nothing, and is logged.
+    /// Declares the rules of a section, and follows its reloads. A faulty reload changes nothing, and is logged. The start of a silo with
+    /// the winning declaration also undoes other edits.
     /// </summary>
     /// <param name="services">The silo's services.</param>
     /// <param name="section">

@@ -35,8 +35,8 @@ public static partial class ThrottleRuleFileExtensions
     }
 
     /// <summary>
-    /// Makes a file the source of the cluster's rules, for a silo with <c>AddThrottleGrains</c>. The silo puts them in force when it starts, and
-    /// after each valid edit of the file. That replaces all other rules, but no overrides. A faulty edit changes nothing, and is logged.
+    /// Declares the rules of a file for a silo with <c>AddThrottleGrains</c>, as <c>AddThrottleSiloRules</c> does for a section of the
+    /// configuration. The silo follows each valid edit of the file. A faulty edit changes nothing, and is logged.
     /// </summary>
     /// <param name="services">The silo's services.</param>
     /// <param name="path">The file, which the silo never writes. A relative path starts at the current directory.</param>

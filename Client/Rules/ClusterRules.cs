@@ -103,13 +103,14 @@ public sealed partial class ClusterRules : IRules, IDisposable
     /// </param>
     /// <param name="cancellationToken">Cancels the call.</param>
     /// <exception cref="InvalidOperationException">The method was called before.</exception>
-    public Task StartAsync(RuleSet? seed, CancellationToken cancellationToken) => BeginAsync(seed, Timeout.InfiniteTimeSpan, cancellationToken);
+    public Task StartAsync(RuleSet? seed, CancellationToken cancellationToken) =>
+        BeginAsync(seed is null ? null : RuleSetWire.From(seed), Timeout.InfiniteTimeSpan, cancellationToken);
 
     /// <summary>Starts for a host, which gives up after <see cref="ClusterRulesOptions.StartTimeout"/>.</summary>
     /// <exception cref="TimeoutException">The rules are still unknown. The inner exception is the last failure.</exception>
-    internal Task StartInTimeAsync(RuleSet? seed, CancellationToken cancellationToken) => BeginAsync(seed, _options.StartTimeout, cancellationToken);
+    internal Task StartInTimeAsync(RuleSetWire? seed, CancellationToken cancellationToken) => BeginAsync(seed, _options.StartTimeout, cancellationToken);
 
-    private async Task BeginAsync(RuleSet? seed, TimeSpan patience, CancellationToken cancellationToken)
+    private async Task BeginAsync(RuleSetWire? seed, TimeSpan patience, CancellationToken cancellationToken)
     {
         var started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         if (Interlocked.CompareExchange(ref _starting, started.Task, null) is not null)
@@ -120,7 +121,7 @@ public sealed partial class ClusterRules : IRules, IDisposable
         try
         {
             using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _loops.Stopping);
-            await FetchFirstAsync(seed is null ? null : RuleSetWire.From(seed) with { Version = 1 }, patience, ending.Token).ConfigureAwait(false);
+            await FetchFirstAsync(seed is null ? null : seed with { Version = 1 }, patience, ending.Token).ConfigureAwait(false);
             _loops.Run("The watch for the cluster's rules", () => Task.Run(() => FollowAsync(_loops.Stopping), CancellationToken.None));
         }
         finally

@@ -18,7 +18,8 @@ namespace Throttle.Grains.Hosting;
 internal sealed class SiloAgent(
     GrainId grainId, Silo silo, ILoggerFactory loggerFactory, ClusterLosses losses, ClockWatch clock, ClusterRules rules, OwnedBuckets buckets,
     BatchAnswers answers, ShardHomes homes, SiloReports reports, RegionReporter region, HandOver handOver, QueueMemory queues,
-    ShardHost host, SiloMemory memory, TwinGuard twins, LateReplies late, SiloAgents agents, StoreComparison store, FaultWatch faults)
+    ShardHost host, SiloMemory memory, TwinGuard twins, LateReplies late, SiloAgents agents, StoreComparison store, FaultWatch faults,
+    DeclaredRules declared)
     : GrainService(grainId, silo, loggerFactory), ISiloAgent
 {
     public Task GoodbyeAsync(SiloAddress silo)
@@ -74,6 +75,8 @@ internal sealed class SiloAgent(
     }
 
     public Task<long> GetRulesVersionAsync() => Task.FromResult(rules.Current.Version);
+
+    public Task<DeclarationWire?> GetDeclarationAsync(string callersId) => Task.FromResult<DeclarationWire?>(declared.Describe(callersId));
 
     public Task<bool> EnsureOverridesAsync(long version) => rules.EnsureOverridesAsync(version);
 

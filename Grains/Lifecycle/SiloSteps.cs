@@ -114,7 +114,7 @@ internal sealed class SiloSteps(IServiceProvider services) : ILifecycleParticipa
 
     private void ListServing(StepList steps)
     {
-        var source = Get<RuleSourceWatch>();
+        var declared = Get<DeclaredRules>();
         steps.Start<SiloLife>(Status, life => life.Enter(SiloPhase.Active));
         steps.Start<CallProbe>(Active, probe => probe.Start());
         steps.Start<ClusterFormat>(Active, format => format.Follow(Silo.Loops));
@@ -127,13 +127,13 @@ internal sealed class SiloSteps(IServiceProvider services) : ILifecycleParticipa
             steps.Start<SiloRestore>(Active, (restore, token) => restore.StartAsync(token));
         }
 
-        steps.Start<ClusterRules>(Active, (rules, token) => Get<FaultyStart>().WaitAsync(rules.StartInTimeAsync(source.FirstRules, token)));
+        steps.Start<ClusterRules>(Active, (rules, token) => Get<FaultyStart>().WaitAsync(rules.StartInTimeAsync(declared.Seed, token)));
         steps.Start<IdleBuckets>(Active, idle => idle.Start());
         steps.Start<LongTail>(Active, tail => tail.Start());
         steps.Start<RowSweep>(WithRules, sweep => sweep.Start());
-        if (source.HasSource)
+        if (declared.Source is not null)
         {
-            steps.Start<RuleSourceWatch>(WithRules, (watch, token) => watch.StartAsync(token));
+            steps.Start<DeploymentWatch>(WithRules, (watch, token) => watch.StartAsync(token));
         }
 
         steps.Start<FirstRulesCheck>(WithRules, (check, token) => check.RunAsync(token));
@@ -156,9 +156,9 @@ internal sealed class SiloSteps(IServiceProvider services) : ILifecycleParticipa
     private void ListHandover(StepList steps)
     {
         steps.Stop<SiloLife>(Last, life => life.Enter(SiloPhase.HandingOver));
-        if (Get<RuleSourceWatch>().HasSource)
+        if (Get<DeclaredRules>().Source is not null)
         {
-            steps.Stop<RuleSourceWatch>(WithRules, (watch, token) => watch.StopAsync(token));
+            steps.Stop<DeploymentWatch>(WithRules, (watch, token) => watch.StopAsync(token));
         }
 
         if (!Silo.Options.IsAlone)

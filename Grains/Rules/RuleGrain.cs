@@ -29,10 +29,14 @@ internal sealed partial class RuleGrain(
     RuleFileGate file,
     RuleGate gate,
     ILogger<RuleGrain> log,
-    ContactClock? contact = null) : IGrainBase, IRuleGrain, IPurgeGrain, IErasableGrain, IIncomingGrainCallFilter, IDisposable
+    ContactClock? contact = null) : IGrainBase, IRuleGrain, IPurgeGrain, IDeploymentGrain, IErasableGrain,
+    IIncomingGrainCallFilter, IDisposable
 {
     /// <summary>The name of the record with the current rules.</summary>
     public const string StateName = "rules";
+
+    /// <summary>The author of edits that follow declared rules.</summary>
+    public static readonly EditNote DeploymentNote = new("configuration");
 
     // Orleans logs a warning for calls that take 20 seconds.
     internal static readonly TimeSpan Slice = TimeSpan.FromSeconds(15);
@@ -117,16 +121,25 @@ internal sealed partial class RuleGrain(
             version => (_current with { Version = version - 1 }).ToRuleSet().Purged(ruleId), expectedVersion, author, comment, cancellationToken);
     }
 
-    private async ValueTask<RuleEditReply> EditAsync(
-        Func<long, RuleSet> next, long? expectedVersion, string author, string? comment, CancellationToken cancellationToken)
+    public async ValueTask<RuleEditReply> DeployAsync(RuleSetWire next, string? comment, CancellationToken cancellationToken = default)
     {
-        ArgumentNullException.ThrowIfNull(author);
-        var reply = await StoreAsync(next, expectedVersion, new(author, comment), cancellationToken);
+        var note = DeploymentNote with { Comment = comment };
+        var reply = await StoreAsync(version => Check(next.Rules, version), next.Version, note, marks: next, cancellationToken);
         await rollout.AwaitAsync(reply.Rules.Version);
         return reply;
     }
 
-    private async Task<RuleEditReply> StoreAsync(Func<long, RuleSet> next, long? expectedVersion, EditNote note, CancellationToken cancellationToken)
+    private async ValueTask<RuleEditReply> EditAsync(
+        Func<long, RuleSet> next, long? expectedVersion, string author, string? comment, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(author);
+        var reply = await StoreAsync(next, expectedVersion, new(author, comment), marks: null, cancellationToken);
+        await rollout.AwaitAsync(reply.Rules.Version);
+        return reply;
+    }
+
+    private async Task<RuleEditReply> StoreAsync(
+        Func<long, RuleSet> next, long? expectedVersion, EditNote note, RuleSetWire? marks, CancellationToken cancellationToken)
     {
         await _editing.WaitAsync(cancellationToken);
         try
@@ -149,6 +162,8 @@ internal sealed partial class RuleGrain(
                 Past = past.IsEmpty ? null : [.. past.Select(PastLimitsWire.From)],
                 StoredUntil = LeftRecords.After(_current.StoredUntil, before, set, context.Clock.Now),
                 MemorySince = MemorySince.After(_current.MemorySince, before, set, context.Clock.Now),
+                Declarations = (marks ?? _current).Declarations,
+                Declared = (marks ?? _current).Declared,
             };
             await PutInForceAsync(wire, set, note);
             return new(IsConflict: false, _current);

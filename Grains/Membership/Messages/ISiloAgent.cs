@@ -94,6 +94,11 @@ internal interface ISiloAgent : IGrainService
     [Alias("GetRulesVersion")]
     Task<long> GetRulesVersionAsync();
 
+    /// <summary>Returns the rules that this silo declares.</summary>
+    /// <param name="callersId">The fingerprint of the caller's own declaration.</param>
+    [Alias("GetDeclaration")]
+    Task<DeclarationWire?> GetDeclarationAsync(string callersId);
+
     /// <summary>Makes this silo apply the overrides of a version, or newer ones.</summary>
     /// <returns>True.</returns>
     [Alias("EnsureOverrides")]

@@ -21,7 +21,8 @@ namespace Throttle.Tests.Simulation.Runtime;
 internal sealed class Agent(
     ClusterLosses losses, ClockWatch clock, ClusterRules rules, OwnedBuckets buckets, BatchAnswers answers, ShardHomes homes, SiloReports reports,
     RegionReporter region, HandOver handOver, QueueMemory queues, ShardHost host,
-    SiloMemory memory, TwinGuard twins, LateReplies late, SiloAgents agents, StoreComparison store, FaultWatch faults) : ISiloAgent
+    SiloMemory memory, TwinGuard twins, LateReplies late, SiloAgents agents, StoreComparison store, FaultWatch faults,
+    DeclaredRules declared) : ISiloAgent
 {
     public Task GoodbyeAsync(SiloAddress silo)
     {
@@ -76,6 +77,8 @@ internal sealed class Agent(
     }
 
     public Task<long> GetRulesVersionAsync() => Task.FromResult(rules.Current.Version);
+
+    public Task<DeclarationWire?> GetDeclarationAsync(string callersId) => Task.FromResult<DeclarationWire?>(declared.Describe(callersId));
 
     public Task<bool> EnsureOverridesAsync(long version) => rules.EnsureOverridesAsync(version);
 
