@@ -10,6 +10,7 @@ using Throttle.Core.Buckets;
 using Throttle.Core.Engine;
 using Throttle.Core.Failures;
 using Throttle.Core.Local;
+using Throttle.Core.Rules;
 using Throttle.Core.Time;
 using Throttle.Core.Usage;
 using Throttle.Grains.Interfaces;
@@ -17,7 +18,7 @@ using Throttle.Grains.Interfaces;
 namespace Throttle.Client;
 
 /// <summary>A throttle whose buckets are in a cluster. Rules are matched in this process, and each bucket is asked at its owner.</summary>
-internal sealed partial class ClusterThrottle : DelegatingThrottle, IClockedThrottle, ILeaseAnswers, IDisposable
+internal sealed partial class ClusterThrottle : DelegatingThrottle, IClockedThrottle, ILeaseAnswers, IFailsWithoutRule, IDisposable
 {
     private readonly ThrottleInstruments _instruments;
     private readonly FallbackBuckets _fallback;
@@ -54,6 +55,7 @@ internal sealed partial class ClusterThrottle : DelegatingThrottle, IClockedThro
         _fallback = new(buckets, rules, time);
         _engine = new(rules, _fallback, clock, _instruments, options.Value.Unmatched, sentence => LogUnmatched(log, sentence));
         (_circuit, _ready) = (services.GetRequiredService<ClusterCircuit>(), rules.Ready);
+        OnError = options.Value.OnError;
         Starting = new(_engine, _ready, options.Value, calls.Time);
         _instruments.Meter.CreateObservableGauge(
             "throttle.waiters", () => buckets.WaiterCount, "{caller}", "Callers that wait for their turn.");
@@ -70,6 +72,8 @@ internal sealed partial class ClusterThrottle : DelegatingThrottle, IClockedThro
 
     /// <summary>Answers until the rules are known.</summary>
     public StartingThrottle Starting { get; }
+
+    public OnError OnError { get; }
 
     protected override IThrottle Inner => _ready.IsCompleted ? _engine : Starting;
 

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Throttle.Core;
 using Throttle.Core.Failures;
+using Throttle.Core.Local;
 using Throttle.Core.Rules;
 using Wire = Throttle.Remote.Protocol;
 
@@ -14,7 +15,7 @@ internal sealed class KnownRules(Rule unknown, TimeProvider time) : IDisposable
     private const int MaxKnown = 10_000;
 
     private readonly ConcurrentDictionary<string, Rule> _known = new(StringComparer.Ordinal);
-    private readonly Lazy<OutageLimits> _limits = new(() => new(time));
+    private readonly Lazy<OutageLimits> _limits = new(() => OutageLimits.ForAbsentServer(time));
 
     // Null until a server has sent them, which one of version 0.1.0 never does.
     private volatile FailClosedRules? _failClosed;
@@ -65,7 +66,7 @@ internal sealed class KnownRules(Rule unknown, TimeProvider time) : IDisposable
     {
         var known = _failClosed;
         return known is { CountedLocally.Count: > 0 } && known.Find(request) is null && known.FindLocal(request) is { } named
-            ? _limits.Value.AskAsync(known, named, asked, cancellationToken)
+            ? _limits.Value.AskAsync(known.CountedLocally, named, asked, cancellationToken)
             : new(Decide(request, failure));
     }
 

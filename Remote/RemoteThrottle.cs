@@ -4,6 +4,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Throttle.Core;
 using Throttle.Core.Failures;
 using Throttle.Core.Limiters;
+using Throttle.Core.Local;
 using Throttle.Core.Rules;
 using Throttle.Core.Time;
 using Throttle.Remote.Asking;
@@ -25,7 +26,7 @@ namespace Throttle.Remote;
 /// <see cref="InspectAsync"/> throws a <see cref="FailureException"/>. Methods without a decision throw an <see cref="UnauthorizedAccessException"/> if
 /// the token does not allow them.</para>
 /// </remarks>
-public sealed partial class RemoteThrottle : IThrottle, IRemoteThrottle, IDisposable
+public sealed partial class RemoteThrottle : IThrottle, IRemoteThrottle, IFailsWithoutRule, IDisposable
 {
     internal const string HttpPortHint = "answers HTTP/1.1, but not gRPC; use the server's gRPC port, which is 8081 by default.";
 
@@ -75,6 +76,8 @@ public sealed partial class RemoteThrottle : IThrottle, IRemoteThrottle, IDispos
 
     /// <inheritdoc/>
     public ICallSpacing Spacing { get; }
+
+    OnError IFailsWithoutRule.OnError => _options.OnError;
 
     internal ConnectionString Servers { get; }
 

@@ -12,7 +12,7 @@ namespace Throttle.AspNetCore.Hubs;
 
 /// <summary>Asks the rules before each invocation of a hub method. A refusal fails that invocation, and leaves the connection open.</summary>
 internal sealed class ThrottleHubFilter(
-    IThrottle throttle, IOptions<ThrottleMiddlewareOptions> options, DecisionLog log, TimeProvider? time = null)
+    EndpointThrottle throttle, IOptions<ThrottleMiddlewareOptions> options, DecisionLog log, TimeProvider? time = null)
     : IHubFilter
 {
     private readonly ConcurrentDictionary<(Type Hub, MethodInfo Method), (string Name, IThrottleMetadata? Limit)> _methods = new();
@@ -56,7 +56,7 @@ internal sealed class ThrottleHubFilter(
         if (counted.Count > 0 && admission.Taken[0] is (null, var matched, _)
             && Admission.PartOf(matched, answer => answer.Lease is null && counted.ContainsKey(answer.Rule.Id)) is { Rules.Count: > 0 } uncounted)
         {
-            await throttle.ReturnAsync(uncounted, CancellationToken.None).ConfigureAwait(false);
+            await throttle.Inner.ReturnAsync(uncounted, CancellationToken.None).ConfigureAwait(false);
         }
     }
 

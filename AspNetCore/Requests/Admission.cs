@@ -8,7 +8,7 @@ namespace Throttle.AspNetCore.Requests;
 /// <param name="throttle">The throttle.</param>
 /// <param name="time">Measures the wait, and renews the leases.</param>
 /// <param name="apart">The rules that need a decision of their own; null for none.</param>
-internal sealed class Admission(IThrottle throttle, TimeProvider time, ICollection<string>? apart = null) : IAsyncDisposable
+internal sealed class Admission(EndpointThrottle throttle, TimeProvider time, ICollection<string>? apart = null) : IAsyncDisposable
 {
     private readonly List<(string? Rule, Decision Decision, HeldLease? Lease)> _taken = new(1);
 
@@ -56,7 +56,7 @@ internal sealed class Admission(IThrottle throttle, TimeProvider time, ICollecti
                     return decision;
                 }
 
-                _taken.Add((rules[i], decision, HeldLease.Of(throttle, decision, time)));
+                _taken.Add((rules[i], decision, HeldLease.Of(throttle.OwnerOf(decision), decision, time)));
             }
 
             isAllowed = true;
@@ -84,7 +84,7 @@ internal sealed class Admission(IThrottle throttle, TimeProvider time, ICollecti
     /// <summary>Waiting for one rule after the other would let the caller go later than the first has counted it.</summary>
     private ThrottleRequest WithLaterRules(in ThrottleRequest request, string?[] later)
     {
-        var returnable = IRemoteThrottle.Returnable(throttle, request);
+        var returnable = IRemoteThrottle.Returnable(throttle.Inner, request);
         return request.MaxWait == TimeSpan.Zero || IsApart(request.Rule)
             ? returnable
             : returnable.WithRules(later.OfType<string>().Where(rule => !IsApart(rule) && !HasAsked(rule)));
@@ -99,6 +99,7 @@ internal sealed class Admission(IThrottle throttle, TimeProvider time, ICollecti
         await DisposeAsync().ConfigureAwait(false);
         var taken = _taken.ToArray();
         _taken.Clear();
-        await Task.WhenAll(taken.Select(each => throttle.ReturnAsync(each.Decision, CancellationToken.None).AsTask())).ConfigureAwait(false);
+        var returns = taken.Select(each => throttle.OwnerOf(each.Decision).ReturnAsync(each.Decision, CancellationToken.None).AsTask());
+        await Task.WhenAll(returns).ConfigureAwait(false);
     }
 }

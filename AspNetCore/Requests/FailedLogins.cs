@@ -8,7 +8,7 @@ namespace Throttle.AspNetCore.Requests;
 /// A locked-out client must get the same answer for wrong and right credentials, or it could go on guessing. So each rule is asked by its name, and its
 /// refusal is the whole answer. Other rules would tell whether the request has a user.
 /// </remarks>
-internal sealed class FailedLogins(IThrottle throttle, IDictionary<string, int[]> counted)
+internal sealed class FailedLogins(EndpointThrottle throttle, IDictionary<string, int[]> counted)
 {
     /// <summary>Whether the application has such a rule.</summary>
     public bool AreCounted { get; } = counted.Values.Any(statuses => statuses.Any(IsDenial));
@@ -44,7 +44,8 @@ internal sealed class FailedLogins(IThrottle throttle, IDictionary<string, int[]
 
     private async Task<Decision> TakeAsync(ThrottleRequest request)
     {
-        await using var lease = await throttle.LeaseAsync(request, cancellationToken: CancellationToken.None).ConfigureAwait(false);
-        return lease.Decision;
+        var decision = await throttle.AcquireAsync(request, CancellationToken.None).ConfigureAwait(false);
+        await using var lease = new PermitLease(throttle.OwnerOf(decision), decision);
+        return decision;
     }
 }

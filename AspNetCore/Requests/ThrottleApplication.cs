@@ -7,6 +7,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 using Throttle.AspNetCore.Answers;
 using Throttle.Core;
+using Throttle.Core.Engine;
 using Throttle.Hosting.Checks;
 using Throttle.Hosting.Engines;
 
@@ -49,6 +50,9 @@ public static class ThrottleApplication
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IStartupFilter, PathBaseSearch>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IPostConfigureOptions<ProblemDetailsOptions>, StatusPageFields>());
         services.TryAddSingleton<RulesInForce>();
+        services.TryAddSingleton<MissingRules>();
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IHealthWarning, MissingRules>(own => own.GetRequiredService<MissingRules>()));
+        services.TryAddSingleton<EndpointThrottle>();
         services.TryAddSingleton<CoverageCheck>();
         services.TryAddSingleton<ForwardedPrefixCheck>();
         services.TryAddSingleton<RewriteCheck>();

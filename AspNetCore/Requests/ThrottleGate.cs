@@ -15,7 +15,7 @@ internal sealed class ThrottleGate
 {
     private const int ClientClosedRequest = 499;
 
-    private readonly IThrottle _throttle;
+    private readonly EndpointThrottle _throttle;
     private readonly ThrottleMiddlewareOptions _options;
     private readonly RegisteredParts _parts;
     private readonly RequestMetrics _metrics;
@@ -29,7 +29,7 @@ internal sealed class ThrottleGate
     private readonly Func<HttpContext, ValueTask<ThrottleRequest>> _requestOf;
 
     public ThrottleGate(
-        IThrottle throttle,
+        EndpointThrottle throttle,
         IOptions<ThrottleMiddlewareOptions> options,
         RegisteredParts parts,
         IMeterFactory meters,
@@ -53,7 +53,7 @@ internal sealed class ThrottleGate
         Logins = new(throttle, _options.CountedStatuses);
 
         // Without the scope refund, a server takes back only whole decisions.
-        _askedApart = IRemoteThrottle.IsRemote(throttle) ? _options.CountedStatuses.Keys : null;
+        _askedApart = IRemoteThrottle.IsRemote(throttle.Inner) ? _options.CountedStatuses.Keys : null;
     }
 
     public AnswerWriter Answers { get; }
@@ -177,7 +177,8 @@ internal sealed class ThrottleGate
             var feature = Answers.Note(context, rule, decision);
             if (_options.CountedStatuses.Count > 0 && decision.Rules.Any(answer => _options.CountedStatuses.ContainsKey(answer.Rule.Id)))
             {
-                (refunds ??= []).Add(new StatusRefund(_throttle, _options.CountedStatuses, context, feature, decision, _log).Watch());
+                var owner = _throttle.OwnerOf(decision);
+                (refunds ??= []).Add(new StatusRefund(owner, _options.CountedStatuses, context, feature, decision, _log).Watch());
             }
         }
 
@@ -217,7 +218,7 @@ internal sealed class ThrottleGate
     {
         // Permits that may have to go back to another machine need an id. The return can then be retried, and needs no token with the scope
         // refund. Without a named rule, every request of the application would pay for an id.
-        if (request is { Id: null, Rule: { } rule } && !_throttle.AnswersAtOnce && _options.CountedStatuses.ContainsKey(rule))
+        if (request is { Id: null, Rule: { } rule } && !_throttle.Inner.AnswersAtOnce && _options.CountedStatuses.ContainsKey(rule))
         {
             request = request with { Id = new($"{Guid.NewGuid()}") };
         }

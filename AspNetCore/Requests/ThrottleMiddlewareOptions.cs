@@ -106,7 +106,7 @@ public sealed class ThrottleMiddlewareOptions
 
     /// <summary>
     /// Whether the rule names of endpoints are checked at start; true by default. If a rule is missing in this process, the application does not
-    /// start. If it is missing in a cluster, a warning is logged. Choose false if the application adds its rules after it has started.
+    /// start. If it is missing in a cluster, the health check is unhealthy. Choose false if the application adds its rules later.
     /// </summary>
     public bool ChecksRulesAtStart { get; set; } = true;
 

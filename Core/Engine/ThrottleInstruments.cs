@@ -37,8 +37,19 @@ public sealed class ThrottleInstruments : IDisposable
     /// <summary>Creates the metrics of one throttle.</summary>
     /// <param name="scope">The scope of the meter, which distinguishes several throttles in one process.</param>
     public ThrottleInstruments(object scope)
+        : this(scope, isPublished: true)
+    {
+    }
+
+    internal ThrottleInstruments(object scope, bool isPublished)
     {
         Meter = new Meter(new MeterOptions(MeterName) { Scope = scope });
+        if (!isPublished)
+        {
+            // No listener hears of the instruments of a closed meter.
+            Meter.Dispose();
+        }
+
         Meter.CreateObservableCounter("throttle.decisions", MeasureDecisions, "{decision}", "Decisions by rule and outcome.");
         Meter.CreateObservableCounter("throttle.permits", MeasurePermits, "{permit}", "Permits granted by rule.");
         Meter.CreateObservableCounter("throttle.permits.returned", MeasureReturned, "{permit}", "Permits that callers gave back, by rule.");

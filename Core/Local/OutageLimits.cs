@@ -1,16 +1,12 @@
 using System.Runtime.CompilerServices;
-using Throttle.Core;
-using Throttle.Core.Buckets;
 using Throttle.Core.Engine;
 using Throttle.Core.Failures;
-using Throttle.Core.Limiters;
-using Throttle.Core.Local;
 using Throttle.Core.Rules;
 
-namespace Throttle.Remote;
+namespace Throttle.Core.Local;
 
 /// <summary>
-/// Counts the rules with <c>on-error: local</c> in this process while the server does not answer. Safe for concurrent use.
+/// Counts the rules with <c>on-error: local</c> in this process while their buckets cannot be asked. Safe for concurrent use.
 /// </summary>
 internal sealed class OutageLimits : IDisposable
 {
@@ -20,21 +16,26 @@ internal sealed class OutageLimits : IDisposable
     private readonly FallbackBuckets _buckets;
     private readonly ThrottleInstruments _instruments;
     private readonly ThrottleEngine _engine;
-    private volatile FailClosedRules? _source;
+    private volatile IReadOnlyList<Rule>? _source;
 
-    public OutageLimits(TimeProvider time)
+    private OutageLimits(TimeProvider time, FailureReason reason, bool hasMetrics)
     {
-        _buckets = new(new NoBuckets(), _rules, time);
-        _instruments = new(scope: this);
+        _buckets = new(new AbsentBuckets(reason), _rules, time);
+        _instruments = new(scope: this, hasMetrics);
         _engine = new(_rules, _buckets, new(time), _instruments);
     }
 
     /// <summary>Takes back, settles and renews what this process has granted. For all else it reports a failure.</summary>
     public IThrottle Throttle => _engine;
 
-    /// <summary>Decides a request that names its rules.</summary>
+    public static OutageLimits ForAbsentServer(TimeProvider time) => new(time, FailureReason.NotConnected, hasMetrics: true);
+
+    /// <summary>The process has another engine, whose metrics these would overwrite.</summary>
+    public static OutageLimits ForRemovedRules(TimeProvider time) => new(time, FailureReason.RulesDiffer, hasMetrics: false);
+
+    /// <summary>Decides a request that names its rules. Another list of rules replaces the one of earlier calls.</summary>
     public async ValueTask<Decision> AskAsync(
-        FailClosedRules known, ThrottleRequest request, Asked asked, CancellationToken cancellationToken)
+        IReadOnlyList<Rule> known, ThrottleRequest request, Asked asked, CancellationToken cancellationToken)
     {
         Follow(known);
         var asking = asked == Asked.Peek
@@ -61,7 +62,7 @@ internal sealed class OutageLimits : IDisposable
         _instruments.Dispose();
     }
 
-    private void Follow(FailClosedRules known)
+    private void Follow(IReadOnlyList<Rule> known)
     {
         if (ReferenceEquals(known, _source))
         {
@@ -70,25 +71,8 @@ internal sealed class OutageLimits : IDisposable
 
         lock (_replacing)
         {
-            _rules.Replace(known.CountedLocally);
+            _rules.Replace(known);
             _source = known;
         }
-    }
-
-    /// <summary>The buckets of a server that is away.</summary>
-    private sealed class NoBuckets : IBuckets
-    {
-        private static readonly Failure Away = Failure.Of(FailureReason.NotConnected);
-
-        public ValueTask<Answer<LimiterDecision>> AcquireAsync(
-            BucketCall call, long maxWaitTicks, bool waitUntilDue, CancellationToken cancellationToken) =>
-            new(Answer<LimiterDecision>.Failed(Away));
-
-        public ValueTask<Answer<LimiterDecision>[]> AcquireAllAsync(
-            BucketCall[] calls, long maxWaitTicks, bool waitUntilDue, CancellationToken cancellationToken) =>
-            new(Array.ConvertAll(calls, _ => Answer<LimiterDecision>.Failed(Away)));
-
-        public ValueTask<Answer<TResult>> RunAsync<TResult>(BucketCall call, IBucketOp<TResult> op, CancellationToken cancellationToken) =>
-            new(Answer<TResult>.Failed(Away));
     }
 }

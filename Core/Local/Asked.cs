@@ -1,4 +1,4 @@
-namespace Throttle.Remote;
+namespace Throttle.Core.Local;
 
 /// <summary>How a request is asked.</summary>
 internal enum Asked
