@@ -132,9 +132,7 @@ public static class ThrottleSiloBuilderExtensions
         services.TryAddSingleton<RuleFileGate>();
         services.TryAddSingleton(provider => ActivatorUtilities.CreateInstance<RuleRollout>(provider, provider.GetService<ContactClock>()?.Time ?? TimeProvider.System));
         services.TryAddSingleton<IStorageProbe, StorageProbe>();
-        services.TryAddSingleton<QueueMemory>();
-        services.TryAddSingleton<QueueContext>();
-        services.TryAddSingleton<ParkedQueues>();
+        AddQueues(services);
         services.TryAddSingleton<Presumptions>();
         services.AddSingleton<IHealthWarning>(provider => provider.GetRequiredService<Presumptions>());
         services.TryAddSingleton<BucketContext>();
@@ -154,10 +152,19 @@ public static class ThrottleSiloBuilderExtensions
         services.TryAddSingleton<IdleBuckets>();
         services.TryAddSingleton<RowSweep>();
         services.TryAddSingleton<LongTail>();
+        services.TryAddSingleton<RegionReporter>();
+    }
+
+    private static void AddQueues(IServiceCollection services)
+    {
+        services.TryAddSingleton<QueueMemory>();
+        services.TryAddSingleton<QueueContext>();
+        services.TryAddSingleton<ParkedQueues>();
+        services.TryAddSingleton<QueueClaimWatch>();
+        services.AddSingleton<IHealthWarning>(provider => provider.GetRequiredService<QueueClaimWatch>());
         WorkLog.AddTo(services);
         services.TryAddSingleton<WorkWaker>();
         services.TryAddSingleton<ProcessorCheck>();
-        services.TryAddSingleton<RegionReporter>();
     }
 
     private static void AddUsage(IServiceCollection services)

@@ -143,6 +143,7 @@ internal sealed class SiloSteps(IServiceProvider services) : ILifecycleParticipa
             steps.Start<Rebalancer>(WithRules, shards => shards.Start());
         }
 
+        steps.Start<QueueClaimWatch>(WithRules, claim => claim.Start());
         steps.Start<WorkWaker>(WithRules, waker => waker.Start());
         steps.Start<ProcessorCheck>(WithRules, check => check.Start());
         steps.Start<RegionReporter>(WithRules, region => region.Start());
@@ -199,6 +200,7 @@ internal sealed class SiloSteps(IServiceProvider services) : ILifecycleParticipa
         // Buckets answer until they are handed over, however long that takes.
         steps.Stop<LossWatch>(AfterDirectory, (watch, _) => watch.StopAsync());
         steps.Stop<ClusterContact>(AfterDirectory, (contact, _) => contact.StopAsync());
+        steps.Stop<QueueClaimWatch>(AfterDirectory, (claim, token) => claim.StopAsync(token));
         steps.Stop<StoreWatch>(Providers, (watch, _) => watch.StopAsync());
         steps.Stop<StoreRisks>(Providers, (risks, _) => risks.StopAsync());
         steps.Stop<MemberWatch>(Providers, (watch, _) => watch.StopAsync());

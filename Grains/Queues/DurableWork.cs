@@ -89,6 +89,9 @@ internal sealed partial class DurableWork(BucketOwner owner, QueueContext queues
     /// <summary>Whether no further delivery may start.</summary>
     public bool IsStopping => owner.State == OwnerState.Ended || IsSleeping || _silo.Draining.IsCancellationRequested;
 
+    /// <summary>Whether another cluster has taken the stored queues over.</summary>
+    public bool IsOfOtherCluster => Storage is not null && queues.Claim.IsElsewhere;
+
     /// <summary>Whether there is work that must continue elsewhere when this activation ends.</summary>
     public bool HasMore => _arrived is not null || Queue is { HasWork: true } || (Storage is null && Queue is { FailedCount: > 0 });
 
@@ -191,6 +194,11 @@ internal sealed partial class DurableWork(BucketOwner owner, QueueContext queues
         var isPersisted = rule.IsPersisted();
         var mayBeLeft = Queue is null && _arrived is null && owner.Context.Memory.MayHaveStoredQueues;
         var wasStored = _arrived?.Stamp == Guid.Empty;
+        if (isPersisted && Storage is null)
+        {
+            await queues.Claim.RequireAsync();
+        }
+
         if ((isPersisted || mayBeLeft || wasStored) && Storage is null)
         {
             await Memory.ReadAsync(Resident.Rule, () => OpenStorageAsync(spec));
@@ -332,7 +340,16 @@ internal sealed partial class DurableWork(BucketOwner owner, QueueContext queues
     /// fails. Otherwise that silo's next write fails, which stops its deliveries.
     /// </summary>
     /// <returns>The reason for a failure, or null.</returns>
-    public async ValueTask<Failure?> ClaimAsync() => TouchIfUnclaimed() ? await SaveAsync() : null;
+    /// <remarks>No other cluster may drain the store either.</remarks>
+    public async ValueTask<Failure?> ClaimAsync()
+    {
+        if (Storage is not null && await queues.Claim.CheckAsync() is { } error)
+        {
+            return error;
+        }
+
+        return TouchIfUnclaimed() ? await SaveAsync() : null;
+    }
 
     /// <summary>Lets the next write claim the record, if that is necessary; see <see cref="ClaimAsync"/>.</summary>
     public bool TouchIfUnclaimed()

@@ -7,13 +7,15 @@ using Throttle.Hosting.Queues;
 namespace Throttle.Grains.Queues;
 
 /// <summary>The services that all queues of a silo share.</summary>
-internal sealed class QueueContext(IServiceProvider services, SiloContext silo, QueueMemory memory, WorkLog log)
+internal sealed class QueueContext(IServiceProvider services, SiloContext silo, QueueMemory memory, WorkLog log, QueueClaimWatch claim)
 {
     public WorkAttempt Attempt { get; } = CreateAttempt(services, silo);
 
     public QueueMemory Memory => memory;
 
     public WorkLog Log => log;
+
+    public QueueClaimWatch Claim => claim;
 
     public LeftQueues Left => field ??= services.GetRequiredService<LeftQueues>();
 

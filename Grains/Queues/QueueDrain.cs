@@ -122,7 +122,7 @@ internal sealed class QueueDrain(BucketOwner owner, DurableWork work, WorkSlots 
             return null;
         }
 
-        if (!owner.Context.Owned.IsOpen)
+        if (!owner.Context.Owned.IsOpen || work.IsOfOtherCluster)
         {
             // Another silo may own the queue by now, and may have delivered newer work.
             work.BackOff();

@@ -25,7 +25,8 @@ internal sealed partial class WorkWaker(
     HostMembership membership,
     ILocalSiloDetails self,
     ILogger<WorkWaker> log,
-    RuleFileGate file) : IDisposable
+    RuleFileGate file,
+    QueueClaimWatch claim) : IDisposable
 {
     // The pause is in real time, because it is about machines, not about rules.
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(5);
@@ -47,6 +48,7 @@ internal sealed partial class WorkWaker(
         rules.Changed += OnRulesChanged;
         HasNewDrainingRule();
         memory.Slept += Notice;
+        claim.TakenOver += Notice;
         _loops.Run("The watch for silos with queues", FollowAsync);
         _loops.Run("The waking of queues", WakeAsync);
         _changed.Release();
@@ -56,6 +58,7 @@ internal sealed partial class WorkWaker(
     {
         rules.Changed -= OnRulesChanged;
         memory.Slept -= Notice;
+        claim.TakenOver -= Notice;
         await _loops.StopAsync().ConfigureAwait(false);
     }
 
@@ -145,6 +148,11 @@ internal sealed partial class WorkWaker(
 
     private async Task<bool> WakeAsync(string part)
     {
+        if (claim.IsElsewhere)
+        {
+            return false;
+        }
+
         try
         {
             if (!await IsUsedAsync(part).ConfigureAwait(false))

@@ -90,6 +90,7 @@ internal sealed class RecordCodec(Serializer serializer, IGrainStorageSerializer
         VersionFloorRecord.StateName => ReadAs<VersionFloorRecord>(raw),
         SnapshotStore.Kind => ReadAs<SnapshotRecord>(raw),
         SnapshotStore.PageKind => ReadAs<SnapshotPageRecord>(raw),
+        QueueClaimRecord.StateName => ReadAs<QueueClaimRecord>(raw),
         "audit" => ReadAs<AuditRecord>(raw),
         "answers" => ReadAs<AnswerRecord>(raw),
         "usage" => ReadAs<UsageRecord>(raw),

@@ -29,6 +29,8 @@ internal static class RecordNames
     /// <summary>The <see cref="ClockMark"/>.</summary>
     public static RecordName Clock { get; } = new("clock", "throttle-sweep", "clock");
 
+    public static RecordName Claim { get; } = new(QueueClaimRecord.StateName, QueueClaimRecord.GrainType, QueueClaimRecord.StateName);
+
     /// <summary>The marker of an import that has not finished.</summary>
     public static RecordName Import { get; } = new("import", "throttle-import", "unfinished");
 
@@ -47,12 +49,13 @@ internal static class RecordNames
         or ("throttle-work-index", WorkIndex)
         or ("throttle-rules", RuleGrain.StateName or VersionFloorRecord.StateName or History or Overrides)
         or (SnapshotStore.GrainType, SnapshotStore.Kind or SnapshotStore.PageKind)
+        or (QueueClaimRecord.GrainType, QueueClaimRecord.StateName)
         or ("throttle-audit", "audit")
         or ("throttle-answers", "answers")
         or ("throttle-usage", "usage");
 
     /// <summary>Whether an import or a server derives the record from the others, so that an export leaves it out.</summary>
-    public static bool IsDerived(this RecordName name) => name.State == WorkIndex || name == Floor || name == Clock;
+    public static bool IsDerived(this RecordName name) => name.State == WorkIndex || name == Floor || name == Clock || name == Claim;
 
     /// <summary>Whether a record belongs to the grain of a bucket.</summary>
     public static bool IsOfBucket(this RecordName name) => name.Type is TokenGrain or QueueGrain && name.Key.IndexOf('/', StringComparison.Ordinal) > 0;
