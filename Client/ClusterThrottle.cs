@@ -52,7 +52,7 @@ internal sealed partial class ClusterThrottle : DelegatingThrottle, IClockedThro
         // A silo counts queued work in the same object, so that it is reported, too.
         _instruments = services.GetService<ThrottleInstruments>() ?? new(scope: this);
         usage?.Report(_instruments.Usage);
-        _fallback = new(buckets, rules, time);
+        _fallback = new(buckets, rules, time) { Shared = services.GetService<ReplicaState>()?.Counts };
         _engine = new(rules, _fallback, clock, _instruments, options.Value.Unmatched, sentence => LogUnmatched(log, sentence));
         (_circuit, _ready) = (services.GetRequiredService<ClusterCircuit>(), rules.Ready);
         OnError = options.Value.OnError;

@@ -183,8 +183,8 @@ public sealed partial class Decision
     private bool IsAtMoved => IsAllowed && MayCountLocally && (IsLocal || InstantMarks.LooksMarked(_at));
 
     private bool MayCountLocally => _all is null
-        ? Rule?.OnError == OnError.Local
-        : Array.Exists(_all, static rule => rule.Rule.OnError == OnError.Local);
+        ? Rule?.CountsLocally == true
+        : Array.Exists(_all, static rule => rule.Rule.CountsLocally);
 
     /// <summary>
     /// The id of the rule that has paid by <see cref="Rule.Overflow"/>; null if no rule has overflowed. If several have, this is the first

@@ -43,7 +43,7 @@ internal static class LocalInstant
     /// <param name="answers">The answers of its rules.</param>
     public static long Told(long instant, bool isLocal, IEnumerable<RuleDecision> answers)
     {
-        var mayBeLocal = answers.Where(answer => answer.Rule.OnError == OnError.Local).ToList();
+        var mayBeLocal = answers.Where(answer => answer.Rule.CountsLocally).ToList();
         if (!isLocal)
         {
             return mayBeLocal.Count > 0 ? InstantMarks.Unmarked(instant) : instant;
@@ -62,7 +62,7 @@ internal static class LocalInstant
 
     private static List<string> IdsWithBits(IEnumerable<Rule> rules)
     {
-        var ids = rules.Where(rule => rule.OnError == OnError.Local).Select(rule => rule.BucketsId);
+        var ids = rules.Where(rule => rule.CountsLocally).Select(rule => rule.BucketsId);
         return [.. ids.Distinct().Order(StringComparer.Ordinal).Take(MostBits)];
     }
 }

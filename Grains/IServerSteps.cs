@@ -1,6 +1,6 @@
 namespace Throttle.Grains;
 
-/// <summary>The <see cref="Lifecycle.SiloSteps"/> and hooks that only a server has. An application's silo lacks this service.</summary>
+/// <summary>The <see cref="Lifecycle.SiloSteps"/> and hooks of a silo that may stop by itself: a server's or a private one. An application's own silo lacks this service.</summary>
 internal interface IServerSteps
 {
     /// <summary>Fails if the members of the cluster refuse this silo's connections.</summary>

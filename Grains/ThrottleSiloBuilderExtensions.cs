@@ -227,7 +227,7 @@ public static class ThrottleSiloBuilderExtensions
 
     private static ThrottleInstruments CreateInstruments(IServiceProvider services)
     {
-        var instruments = new ThrottleInstruments((object?)services.GetService<IMeterFactory>() ?? services);
+        var instruments = services.GetService<ReplicaState>()?.Instruments ?? new((object?)services.GetService<IMeterFactory>() ?? services);
         var keys = MonitorDemand.KeysOf(services, services.GetRequiredService<IOptions<BucketGrainOptions>>().Value.MonitoredKeys);
         if (keys > 0)
         {

@@ -28,7 +28,7 @@ public static partial class ThrottleRuleFileExtensions
 
         // A fault must stop the start, not the first request. The watch begins only when a service provider can end it.
         var first = Open(path, new() { IsWatched = false });
-        EngineChoice.TryAddLocal<IRules>(services, provider => first.Path is null ? first : Watch(first.Path, LogOf(provider)));
+        EngineChoice.TryAddLocalRules(services, provider => first.Path is null ? first : Watch(first.Path, LogOf(provider)));
         LocalEngineServices.Add(
             services, nameof(AddThrottleRuleFile), provider => provider.GetRequiredService<IRules>(), _ => options ?? new());
         return services;

@@ -1,6 +1,5 @@
 using System.Net;
-using System.Net.NetworkInformation;
-using System.Net.Sockets;
+using Throttle.Grains.Membership;
 using Throttle.Server.Hosting;
 
 namespace Throttle.Silo;
@@ -13,25 +12,12 @@ internal static class OwnAddress
     /// a gateway count.
     /// </summary>
     /// <exception cref="ServerStartException">The machine has no such address, or several.</exception>
-    public static IPAddress Find()
-    {
-        var networks = NetworkInterface.GetAllNetworkInterfaces()
-            .Where(n => n.OperationalStatus == OperationalStatus.Up && n.NetworkInterfaceType != NetworkInterfaceType.Loopback)
-            .Select(n => n.GetIPProperties())
-            .Select(n => new Network(
-                n.GatewayAddresses.Any(g => !g.Address.Equals(IPAddress.Any) && !g.Address.Equals(IPAddress.IPv6Any)),
-                [.. n.UnicastAddresses.Select(a => a.Address)]))
-            .ToList();
-        return Choose(networks);
-    }
+    public static IPAddress Find() => Choose(MachineAddresses.ListNetworks());
 
     /// <summary>Chooses among the given networks as <see cref="Find"/> does.</summary>
-    public static IPAddress Choose(IReadOnlyList<Network> networks)
+    public static IPAddress Choose(IReadOnlyList<MachineAddresses.Network> networks)
     {
-        var leading = networks.Any(n => n.LeadsOut) ? networks.Where(n => n.LeadsOut) : networks;
-        var usable = leading.SelectMany(n => n.Addresses).Where(IsUsable).Distinct().ToList();
-        var found = usable.Where(a => a.AddressFamily == AddressFamily.InterNetwork).ToList();
-        found = found.Count > 0 ? found : usable;
+        var found = MachineAddresses.Of(networks);
         return found.Count switch
         {
             1 => found[0],
@@ -41,14 +27,4 @@ internal static class OwnAddress
                 [$"Cluster:AdvertisedAddress (--advertised-address) is not given, and this machine has several addresses; choose the one that other silos can reach: {string.Join(", ", found)}."]),
         };
     }
-
-    private static bool IsUsable(IPAddress address) =>
-        !IPAddress.IsLoopback(address)
-        && !address.IsIPv6LinkLocal
-        && !(address.AddressFamily == AddressFamily.InterNetwork && address.GetAddressBytes() is [169, 254, ..]);
-
-    /// <summary>A network to which this machine is connected.</summary>
-    /// <param name="LeadsOut">Whether the network has a gateway.</param>
-    /// <param name="Addresses">The addresses of this machine in the network.</param>
-    public sealed record Network(bool LeadsOut, IReadOnlyList<IPAddress> Addresses);
 }

@@ -27,7 +27,7 @@ internal sealed class LocalEngine(IServiceCollection services)
         {
             engine = new(services);
             services.AddSingleton(engine);
-            EngineChoice.TryAddLocal(services, engine.CreateRules);
+            EngineChoice.TryAddLocalRules(services, engine.CreateRules);
             LocalEngineServices.Add(services, Method, engine.RulesOf, _ => engine._options);
         }
 

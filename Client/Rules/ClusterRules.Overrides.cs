@@ -13,7 +13,7 @@ public sealed partial class ClusterRules
     private long _overridesVersion;
 
     /// <inheritdoc/>
-    public KeyOverrides Overrides { get; } = new();
+    public KeyOverrides Overrides { get; private init; } = new();
 
     /// <inheritdoc cref="Rules.LeftRecords"/>
     internal LeftRecords LeftRecords { get; } = new();

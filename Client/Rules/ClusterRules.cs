@@ -27,6 +27,7 @@ public sealed partial class ClusterRules : IRules, IDisposable
     private readonly Lock _gate = new();
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly BackgroundLoops _loops;
+    private readonly bool _isOfReplica;
     private volatile Known? _known;
     private long _seenVersion;
     private Task? _starting;
@@ -82,6 +83,19 @@ public sealed partial class ClusterRules : IRules, IDisposable
 
     /// <summary>Checks edits before they are sent; null to leave that to the rule grain.</summary>
     internal RuleGate? Gate { get; init; }
+
+    /// <summary>The application of a private silo; null for any other process.</summary>
+    internal ReplicaState? Replica
+    {
+        init
+        {
+            _isOfReplica = value is not null;
+            Overrides = value?.Overrides ?? Overrides;
+
+            // The application still has these overrides, and only a newer page removes one.
+            Take(value?.EarlierRules?.KnownPages() ?? []);
+        }
+    }
 
     // A client can make a reference only after it has connected, and services such as the middleware are created before.
     private IRuleGrain Grain => field ??= _grains.GetRuleGrain();
@@ -248,7 +262,8 @@ public sealed partial class ClusterRules : IRules, IDisposable
     {
         try
         {
-            var known = new Known(wire.ToRuleSet(), wire);
+            var set = wire.ToRuleSet();
+            var known = new Known(_isOfReplica ? set.ForReplica() : set, wire);
             Unreadable = null;
             return known;
         }

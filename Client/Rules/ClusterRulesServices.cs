@@ -29,6 +29,7 @@ public static class ClusterRulesServices
             provider.GetRequiredService<ILogger<ClusterRules>>())
         {
             Gate = provider.GetRequiredService<RuleGate>(),
+            Replica = provider.GetService<ReplicaState>(),
         });
         services.TryAddSingleton<IRules>(provider => provider.GetRequiredService<ClusterRules>());
         return services;

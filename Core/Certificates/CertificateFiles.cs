@@ -24,6 +24,9 @@ public sealed class CertificateFiles
     private DateTime[] _faulty = [];
     private LoadedCertificate _current;
 
+    // The content, if it comes from no file.
+    private string? _pem;
+
     /// <summary>Reads the files.</summary>
     /// <param name="certificate">The path of a file with the certificate, and with its chain if it has one.</param>
     /// <param name="key">The path of a file with the private key; null if it is in the same file.</param>
@@ -43,6 +46,15 @@ public sealed class CertificateFiles
         (_stamps, _current) = (Stamps(), Read());
     }
 
+    private CertificateFiles(string name, string pem)
+    {
+        _storesKey = OperatingSystem.IsWindows();
+        _files = [name, name, name];
+        _stamps = [];
+        _pem = pem;
+        _current = Read();
+    }
+
     /// <summary>Raised after the files were read again, with the error or null, and a message. Handlers must not throw.</summary>
     public event Action<Exception?, string>? Reported;
 
@@ -52,7 +64,7 @@ public sealed class CertificateFiles
     {
         get
         {
-            if (Environment.TickCount64 - Volatile.Read(ref _checkedAt) >= CheckIntervalMs)
+            if (_pem is null && Environment.TickCount64 - Volatile.Read(ref _checkedAt) >= CheckIntervalMs)
             {
                 Check();
             }
@@ -72,6 +84,23 @@ public sealed class CertificateFiles
 
     /// <summary>Returns the path of the certificate.</summary>
     public override string ToString() => _files[0];
+
+    /// <summary>Takes a certificate that is its own authority, and its key, from a text.</summary>
+    /// <exception cref="IOException">The text does not contain both.</exception>
+    internal static CertificateFiles FromText(string name, string pem) => new(name, pem);
+
+    /// <summary>Lets new connections use the certificate of another text; see <see cref="FromText"/>.</summary>
+    internal void Replace(string pem)
+    {
+        lock (_gate)
+        {
+            if (pem != _pem)
+            {
+                Volatile.Write(ref _current, FromText(_files[0], pem)._current);
+                _pem = pem;
+            }
+        }
+    }
 
     private void Check()
     {
@@ -124,7 +153,7 @@ public sealed class CertificateFiles
     }
 
     /// <summary>Tools write names in any encoding between the blocks of a PEM file, where they have no effect.</summary>
-    private static string ReadPem(string path) => SavedText.DecodeLoosely(File.ReadAllBytes(path));
+    private string ReadPem(string path) => _pem ?? SavedText.DecodeLoosely(File.ReadAllBytes(path));
 
     private X509Certificate2 LoadWithKey(string certificatePem, string keyPem)
     {

@@ -17,7 +17,7 @@ internal static class RefundRoute
             return new(new RefundResult(OnceOutcome.New, IsReturned: false));
         }
 
-        var mayBeLocal = call.Rule.OnError == OnError.Local;
+        var mayBeLocal = call.Rule.CountsLocally;
         var own = mayBeLocal ? buckets.FindLocalGrant(call, op) : null;
         var isMarked = mayBeLocal && op.IsDated && LocalInstant.IsLocal(op.Grant.ValidAt);
         var isReal = own is null && !isMarked;

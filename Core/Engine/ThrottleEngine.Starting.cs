@@ -57,7 +57,7 @@ public sealed partial class ThrottleEngine : ICallSpacing, IClockedThrottle
                 && call.Rule.Key == answered.Rule.Key)
             {
                 var grant = answered.Limiter.Grant;
-                if (answered.Rule.OnError == OnError.Local)
+                if (answered.Rule.CountsLocally)
                 {
                     grant = grant with { ValidAt = LocalInstant.Told(grant.ValidAt, answered.IsLocal, [answered]) };
                 }

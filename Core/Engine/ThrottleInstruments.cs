@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.ComponentModel;
 using System.Diagnostics.Metrics;
 using System.Runtime.CompilerServices;
@@ -33,6 +34,10 @@ public sealed class ThrottleInstruments : IDisposable
     private readonly Counter<long> _work;
     private readonly Counter<long> _local;
     private readonly Histogram<double> _duration;
+
+    // A replica has two engines, and each metric must exist once.
+    private ImmutableArray<UnmatchedWatch> _unmatched = [];
+    private IRules? _rules;
 
     /// <summary>Creates the metrics of one throttle.</summary>
     /// <param name="scope">The scope of the meter, which distinguishes several throttles in one process.</param>
@@ -153,6 +158,11 @@ public sealed class ThrottleInstruments : IDisposable
     /// <summary>Adds the version of the rules that this process uses. While they are not known, it has none.</summary>
     internal void MeasureVersion(IRules rules)
     {
+        if (Interlocked.CompareExchange(ref _rules, rules, null) is not null)
+        {
+            return;
+        }
+
         Meter.CreateObservableGauge("throttle.rules.version", Measure, "{version}", "The version of the rules that this process uses.");
 
         IEnumerable<Measurement<long>> Measure()
@@ -170,8 +180,15 @@ public sealed class ThrottleInstruments : IDisposable
     }
 
     /// <summary>Adds the counter for requests that matched no rule.</summary>
-    internal void CountUnmatched(UnmatchedWatch watch) => Meter.CreateObservableCounter(
-        "throttle.requests.unmatched", () => watch.Count, "{request}", "Requests that matched no rule.");
+    internal void CountUnmatched(UnmatchedWatch watch)
+    {
+        _unmatched = _unmatched.Add(watch);
+        if (_unmatched.Length == 1)
+        {
+            Meter.CreateObservableCounter(
+                "throttle.requests.unmatched", () => _unmatched.Sum(one => one.Count), "{request}", "Requests that matched no rule.");
+        }
+    }
 
     /// <summary>Whether an enforced rule is a shadow rule for the key of this call.</summary>
     private static bool IsOnlyCounted(in BucketCall call) => call.Rule.Mode != call.Set.Rules[call.Index].Mode;
@@ -227,7 +244,7 @@ public sealed class ThrottleInstruments : IDisposable
     /// <summary>Publishes zeros for rare events. A rate misses the first event of a series that begins with it.</summary>
     private void StartSeries(RuleSet set)
     {
-        foreach (var rule in set.Rules.Where(rule => rule.OnError == OnError.Local))
+        foreach (var rule in set.Rules.Where(rule => rule.CountsLocally))
         {
             _local.Add(0, new("rule", rule.Id), new("outcome", "allowed"));
             _local.Add(0, new("rule", rule.Id), new("outcome", "refused"));

@@ -58,7 +58,7 @@ internal sealed class WrittenKeys(IRules rules, IBuckets buckets, RequestMatcher
             {
                 known.AddRange(answer.Value!);
             }
-            else if (call.Rule.OnError == OnError.Local)
+            else if (call.Rule.CountsLocally)
             {
                 // All spellings then share one count in this process.
                 known.Add(call with { WrittenKey = null });

@@ -1,14 +1,14 @@
 using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
-using Throttle.Core.Budgets;
 using Throttle.Core.Engine;
+using Throttle.Core.Failures;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
 
 namespace Throttle.Core.Local;
 
 /// <summary>
-/// Lets a bucket in this process answer for one that fails, if its rule says <see cref="OnError.Local"/>. Safe for concurrent use.
+/// Lets a bucket in this process answer for one that fails, if its rule <see cref="Rule.CountsLocally"/>. Safe for concurrent use.
 /// </summary>
 /// <remarks>Such a bucket stays until it has refilled, so a second outage does not begin with a second limit.</remarks>
 /// <param name="real">The buckets that may fail.</param>
@@ -17,11 +17,10 @@ namespace Throttle.Core.Local;
 /// <param name="memoryBytes">The most memory of the buckets in this process; 0 for the default.</param>
 internal sealed class FallbackBuckets(IBuckets real, IRules rules, TimeProvider time, long memoryBytes = 0) : IBuckets, IDisposable
 {
-    private const int PartsOfBucketMemory = 8;
+    private readonly LocalCounts _own = new(rules, time, memoryBytes);
 
-    private readonly Lock _creating = new();
-    private readonly GrantRouter _grants = new();
-    private volatile LocalBuckets? _local;
+    /// <summary>Counts that outlive this object; null for its own.</summary>
+    public LocalCounts? Shared { get; init; }
 
     (TimeSpan Longest, TimeProvider Time)? IBuckets.ShadowWait => real.ShadowWait;
 
@@ -29,7 +28,11 @@ internal sealed class FallbackBuckets(IBuckets real, IRules rules, TimeProvider 
 
     bool IBuckets.HaveOlderOwner => real.HaveOlderOwner;
 
-    private LocalBuckets Local => _local ?? CreateLocal();
+    private LocalCounts Counts => Shared ?? _own;
+
+    private GrantRouter Grants => Counts.Grants;
+
+    private LocalBuckets Local => Counts.Buckets;
 
     public bool TryAcquire(in BucketCall call, out LimiterDecision decision) => real.TryAcquire(call, out decision);
 
@@ -68,7 +71,7 @@ internal sealed class FallbackBuckets(IBuckets real, IRules rules, TimeProvider 
     }
 
     Grant? IBuckets.FindLocalGrant(BucketCall call, RefundOp refund) =>
-        _local is { } local ? _grants.FindOwnGrant(local, call, refund) : null;
+        Counts.Existing is { } local && Counts.Follows(rules) ? Grants.FindOwnGrant(local, call, refund) : null;
 
     Answer<RefundResult> IBuckets.RefundLocal(BucketCall call, RefundOp refund)
     {
@@ -80,10 +83,10 @@ internal sealed class FallbackBuckets(IBuckets real, IRules rules, TimeProvider 
     {
         if (op is ReturnOp { IsLocal: true } or PeekOp { IsLocal: true })
         {
-            return new(Local.Run(call, op));
+            return new(Counts.Follows(rules) ? Local.Run(call, op) : Answer<TResult>.Failed(Failure.Of(FailureReason.NotConnected)));
         }
 
-        if (_local is { } local && FallsBack(call) && _grants.TryRunOnOwnGrant(local, call, op) is { } answer)
+        if (Counts.Existing is { } local && FallsBack(call) && Grants.TryRunOnOwnGrant(local, call, op) is { } answer)
         {
             return new(answer);
         }
@@ -94,20 +97,11 @@ internal sealed class FallbackBuckets(IBuckets real, IRules rules, TimeProvider 
     }
 
     /// <inheritdoc cref="LocalGrants.HasAnyAt"/>
-    public bool HasGrantedAt(long told) => _grants.HasLocalAt(told);
+    public bool HasGrantedAt(long told) => Grants.HasLocalAt(told);
 
-    public void Dispose() => _local?.Dispose();
+    public void Dispose() => _own.Dispose();
 
-    private static bool FallsBack(in BucketCall call) => call.Rule.OnError == OnError.Local;
-
-    private LocalBuckets CreateLocal()
-    {
-        lock (_creating)
-        {
-            var bytes = memoryBytes > 0 ? memoryBytes : MemoryBudget.ForBuckets / PartsOfBucketMemory;
-            return _local ??= new(rules, new() { TimeProvider = time, MemoryBytes = bytes, DatesOverrides = false });
-        }
-    }
+    private bool FallsBack(in BucketCall call) => call.Rule.CountsLocally && Counts.Follows(rules);
 
     private async ValueTask<Answer<LimiterDecision>> AcquireEitherAsync(
         BucketCall call, long maxWaitTicks, bool waitUntilDue, CancellationToken cancellationToken)
@@ -187,7 +181,7 @@ internal sealed class FallbackBuckets(IBuckets real, IRules rules, TimeProvider 
 
     private LimiterDecision Mark(in BucketCall call, in LimiterDecision local)
     {
-        _grants.AddLocal(call, local.Grant);
+        Grants.AddLocal(call, local.Grant);
         return local with { IsLocal = true };
     }
 }

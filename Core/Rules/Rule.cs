@@ -98,6 +98,11 @@ public sealed record Rule
     /// <summary>The override that gave the rule of a decision its <see cref="Limit"/>; null for all other rules.</summary>
     public KeyOverride? Override { get; init; }
 
+    internal ReplicaMark OnReplica { get; init; }
+
+    /// <summary>Whether this process counts in the place of a bucket that cannot answer.</summary>
+    internal bool CountsLocally => OnError == OnError.Local || (OnReplica.IsSet && OnError == OnError.Allow && IsShort(Limit));
+
     /// <summary>
     /// Returns the limit for a caller; see <see cref="RuleSet.RuleFor"/>. If <paramref name="caller"/> is null, it is the first limit that needs
     /// buckets.
@@ -111,4 +116,13 @@ public sealed record Rule
 
     /// <summary><c>per-user: token-bucket: capacity 20, refill 10/s</c>.</summary>
     public override string ToString() => Plans is null ? $"{Id}: {Limit}" : $"{Id}: {Limit}, and {Plans.All.Count} by {Plans.By}";
+
+    /// <summary>A long lockout does not make a limit long.</summary>
+    private static bool IsShort(LimiterSpec limit) => limit switch
+    {
+        { HasBuckets: false } or CreditsSpec or QueueSpec => false,
+        ConcurrencySpec or SpacingSpec => true,
+        { HasLockout: true } => IsShort(limit with { Lockout = default }),
+        _ => limit.RefillTicks <= TimeSpan.TicksPerMinute,
+    };
 }

@@ -90,6 +90,14 @@ public sealed partial class RuleSet
         };
     }
 
+    /// <summary>Returns the same set with the <see cref="ReplicaMark"/>. A local count must not make another rule pay, so overflows get none.</summary>
+    internal RuleSet ForReplica()
+    {
+        return new(Rules.Select(Mark), Version) { Purges = Purges, Resets = Resets, Past = Past };
+
+        Rule Mark(Rule rule) => rule with { OnReplica = new(rule.Overflow is null && !_overflowTargets.Contains(rule.Id)) };
+    }
+
     /// <summary>Returns the next version, which has the same rules and a mark; see <see cref="IRules.PurgeAsync"/>.</summary>
     /// <exception cref="ArgumentException">The id is invalid, or a rule with another id has these buckets.</exception>
     internal RuleSet Purged(string ruleId) =>

@@ -24,7 +24,8 @@ internal sealed class QueueContext(IServiceProvider services, SiloContext silo, 
     private static WorkAttempt CreateAttempt(IServiceProvider services, SiloContext silo)
     {
         var seed = silo.Options.JitterSeed ?? RandomNumberGenerator.GetInt32(int.MaxValue);
-        return new(HostedWork.ProcessorsOf(services), silo.Time, seed)
+        var application = services.GetService<ReplicaState>()?.Application ?? services;
+        return new(HostedWork.ProcessorsOf(application), silo.Time, seed)
         {
             Gate = new(services.GetRequiredService<ClusterThrottle>, silo.Rules, silo.Time, silo.Clock, seed),
         };

@@ -4,6 +4,7 @@ using Throttle.Core;
 using Throttle.Core.Inline;
 using Throttle.Core.Local;
 using Throttle.Core.Queues;
+using Throttle.Core.Rules;
 using Throttle.Core.Usage;
 using Throttle.Hosting.Checks;
 
@@ -47,6 +48,16 @@ internal static class EngineChoice
     public static void TryAddLocal<TService>(IServiceCollection services, Func<IServiceProvider, TService?> create)
         where TService : class => services.TryAdd(new LocalDescriptor(typeof(TService), create));
 
+    /// <summary>Registers the rules of the in-process engine, unless there are rules.</summary>
+    public static void TryAddLocalRules(IServiceCollection services, Func<IServiceProvider, IRules> create)
+    {
+        if (!services.Any(Is<IRules>))
+        {
+            services.AddKeyedSingleton(ISharedEngine.DeclaredKey, (provider, _) => create(provider));
+            TryAddLocal(services, create);
+        }
+    }
+
     /// <summary>Removes a service if it belongs to the in-process engine.</summary>
     public static bool RemoveLocal<TService>(IServiceCollection services) =>
         services.FirstOrDefault(Is<TService>) is LocalDescriptor local && services.Remove(local);
@@ -89,6 +100,9 @@ internal static class EngineChoice
 
     private static bool Is<TService>(ServiceDescriptor service) => !service.IsKeyedService && service.ServiceType == typeof(TService);
 
+    private static object? Resolve(IServiceProvider provider, Type service, Func<IServiceProvider, object?> create) =>
+        provider.GetService<ISharedEngine>() is { IsEnabled: true } shared ? shared.Find(service) : create(provider);
+
     private sealed class LocalDescriptor(Type service, Func<IServiceProvider, object?> create)
-        : ServiceDescriptor(service, create!, ServiceLifetime.Singleton);
+        : ServiceDescriptor(service, provider => Resolve(provider, service, create)!, ServiceLifetime.Singleton);
 }

@@ -33,6 +33,7 @@ internal static class LocalEngineServices
         if (EngineChoice.TryAddLocalThrottle(services, method, EngineOf))
         {
             services.AddKeyedSingleton(key, (provider, _) => Create(provider, rulesOf(provider), optionsOf(provider)));
+            services.AddKeyedSingleton(ISharedEngine.DeclaredKey, (provider, _) => optionsOf(provider));
             services.AddSingleton(provider => CreateWarnings(provider, optionsOf(provider)));
             services.AddSingleton<IHealthWarning>(provider => provider.GetRequiredService<BucketWarnings>());
             EngineChoice.TryAddLocal(services, EngineOf);

@@ -2,6 +2,7 @@ using System.ComponentModel.DataAnnotations;
 using System.Globalization;
 using System.Net;
 using Throttle.Core;
+using Throttle.Grains.Membership;
 using Throttle.Server;
 using Throttle.Server.Envoy;
 using Throttle.Server.ForwardAuth;
@@ -303,7 +304,7 @@ public sealed class SettingsTests
         ];
     }
 
-    private static OwnAddress.Network Network(bool leadsOut, params string[] addresses) => new(leadsOut, [.. addresses.Select(IPAddress.Parse)]);
+    private static MachineAddresses.Network Network(bool leadsOut, params string[] addresses) => new(leadsOut, [.. addresses.Select(IPAddress.Parse)]);
 
     private static Task<MemberAddresses> FindAsync(MemberOptions member, bool isAlone = false) =>
         MemberAddresses.FindAsync(member, member.Redis is not null, isAlone, () => Found, CancellationToken.None);
