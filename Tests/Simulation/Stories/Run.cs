@@ -3,6 +3,7 @@ using Throttle.Client;
 using Throttle.Grains.Membership;
 using Throttle.Grains.Outages;
 using Throttle.Grains.Snapshots;
+using Throttle.Grains.Upkeep;
 using Throttle.Tests.Simulation.Checks;
 using Throttle.Tests.Simulation.Runtime;
 
@@ -213,9 +214,11 @@ internal sealed class Run
             .. Work.Values.SelectMany(work => work.Judge()), .. JudgeStops(), .. JudgeOwners()];
 
     /// <summary>Storage keeps a second owner from granting too much, so only its conflicts show that there was one.</summary>
+    /// <remarks>The records of the snapshots and of the claim on the queues have no owner. All silos write them.</remarks>
     private IEnumerable<string> JudgeOwners() => _story.Steps.Any(step => step is Fault and not (CrashRegion or CutOffRegion))
         ? []
-        : Cluster.Disk.Conflicts.Except([SnapshotStore.Name.GrainId]).Select(grain => $"{grain} had two owners, although nothing has failed");
+        : Cluster.Disk.Conflicts.Except([SnapshotStore.Name.GrainId, RecordNames.Claim.GrainId])
+            .Select(grain => $"{grain} had two owners, although nothing has failed");
 
     /// <summary>A loss excuses much, so stops alone must not cause one.</summary>
     private IEnumerable<string> JudgeStops()
