@@ -177,7 +177,7 @@ internal static class WireSamples
         },
         new InlineCallWire { Limit = Limit, Permits = 3, Action = nameof(InlineAction.Drain) },
         new WorkIndexRecord { Queues = ["mail/42", "mail/"], Stamp = Stamp }, new VersionFloorRecord { Version = 12 },
-        .. Enum.GetValues<WorkOutcome>().Cast<object>(),
-        .. Enum.GetValues<BucketStatus>().Cast<object>(), .. Enum.GetValues<WaitStatus>().Cast<object>(),
+        new QueueClaimRecord { Holder = "blue", IsChallenged = true, Signs = 3 }, new DeclarationWire("0a1b", [Rule]),
+        .. Enum.GetValues<WorkOutcome>(), .. Enum.GetValues<BucketStatus>(), .. Enum.GetValues<WaitStatus>(),
     ];
 }
