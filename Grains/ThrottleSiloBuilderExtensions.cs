@@ -217,6 +217,7 @@ public static class ThrottleSiloBuilderExtensions
         services.TryAddSingleton<PeerLinks>();
         services.TryAddSingleton<StoreComparison>();
         services.TryAddSingleton<FaultWatch>();
+        services.TryAddSingleton<RuleDetour>();
         services.TryAddSingleton<EarlyGoodbye>();
         services.TryAddSingleton<SiloHealth>();
         services.AddSingleton<IHealthWarning>(provider => provider.GetRequiredService<SiloHealth>());

@@ -42,6 +42,28 @@ public sealed partial class ClusterRules
         }
     }
 
+    /// <summary>The latest versions of the rules and of the overrides that have arrived here.</summary>
+    internal (long Rules, long Overrides) SeenVersions => (Volatile.Read(ref _seenVersion), Volatile.Read(ref _overridesVersion));
+
+    /// <summary>Waits for an edit on behalf of another silo.</summary>
+    internal Task<RuleSetWire?> PassRulesAsync(long version, long overridesVersion) =>
+        Grain.WatchAsync(version, overridesVersion, CancellationToken.None).AsTask();
+
+    /// <summary>Fetches overrides on behalf of another silo.</summary>
+    internal async Task<OverridePagesWire?> PassOverridesAsync(long after) =>
+        await Grain.GetOverridesAsync(after, CancellationToken.None).ConfigureAwait(false);
+
+    /// <summary>Accepts what another silo has fetched for this one, as far as it is newer.</summary>
+    internal void TakePassed(RuleSetWire? set, OverridePagesWire? overrides)
+    {
+        if (set is not null)
+        {
+            Take(set);
+        }
+
+        Take(overrides?.Pages ?? []);
+    }
+
     /// <summary>Ends the warnings of failed fetches, because the host is about to leave the cluster.</summary>
     internal void ExpectDisconnect() => Volatile.Write(ref _warnAgainAt, long.MaxValue);
 

@@ -22,6 +22,7 @@ internal sealed partial class FaultWatch(
     ShardHomes homes,
     ShardDirectory directory,
     Rebalancer rebalancer,
+    RuleDetour detour,
     OwnerCircuits circuits,
     IStorageProbe probe,
     ILocalSiloDetails self,
@@ -98,6 +99,7 @@ internal sealed partial class FaultWatch(
     {
         links.BeginRound();
         OpenCircuits();
+        detour.Look();
         if (links.Doubted is { Length: > 0 } silent)
         {
             directory.BlameAsync(silent).Ignore();

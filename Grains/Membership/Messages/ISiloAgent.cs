@@ -99,6 +99,14 @@ internal interface ISiloAgent : IGrainService
     [Alias("GetDeclaration")]
     Task<DeclarationWire?> GetDeclarationAsync(string callersId);
 
+    /// <summary>Calls <see cref="IRuleGrain.WatchAsync"/> for a silo that may not reach the rule grain.</summary>
+    [Alias("PassRules")]
+    Task<RuleSetWire?> PassRulesAsync(long version, long overridesVersion);
+
+    /// <summary>Calls <see cref="IRuleGrain.GetOverridesAsync"/> for a silo that may not reach the rule grain.</summary>
+    [Alias("PassOverrides")]
+    Task<OverridePagesWire?> PassOverridesAsync(long after);
+
     /// <summary>Makes this silo apply the overrides of a version, or newer ones.</summary>
     /// <returns>True.</returns>
     [Alias("EnsureOverrides")]

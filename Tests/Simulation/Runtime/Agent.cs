@@ -80,6 +80,10 @@ internal sealed class Agent(
 
     public Task<DeclarationWire?> GetDeclarationAsync(string callersId) => Task.FromResult<DeclarationWire?>(declared.Describe(callersId));
 
+    public Task<RuleSetWire?> PassRulesAsync(long version, long overridesVersion) => rules.PassRulesAsync(version, overridesVersion);
+
+    public Task<OverridePagesWire?> PassOverridesAsync(long after) => rules.PassOverridesAsync(after);
+
     public Task<bool> EnsureOverridesAsync(long version) => rules.EnsureOverridesAsync(version);
 
     public async Task<string[]> ListBucketsAsync(string ruleId, string? after, int limit)
