@@ -126,9 +126,7 @@ internal sealed partial class ClusterBuckets(
     }
 
     public ValueTask<Answer<TResult>> RunAsync<TResult>(BucketCall call, IBucketOp<TResult> op, CancellationToken cancellationToken) =>
-        call.IsToResting || call.Rule.Limit.HasBuckets
-            ? dispatcher.RunAsync(call, op, cancellationToken)
-            : new(new Answer<TResult>(Bucket.Create(call.Rule.Limit, clock.Now).Run(op, clock.Now)));
+        BucketlessCalls.TryRun(call, op, clock) is { } answer ? new(answer) : dispatcher.RunAsync(call, op, cancellationToken);
 
     private CallBatch CreateBatch(BucketRequests all) => new(dispatcher, all.Answers) { IsSingle = all.Requests.Length == 1 };
 
@@ -236,13 +234,8 @@ internal sealed partial class ClusterBuckets(
         }
     }
 
-    /// <summary>Answers if the rule has no buckets, so that nobody keeps anything about the key.</summary>
-    private bool TryAnswerWithoutBucket(in BucketCall call, out LimiterDecision decision)
-    {
-        var limit = call.Rule.Limit;
-        decision = limit.HasBuckets ? default : Bucket.Create(limit, clock.Now).Acquire(call.Permits, clock.Now);
-        return !limit.HasBuckets;
-    }
+    private bool TryAnswerWithoutBucket(in BucketCall call, out LimiterDecision decision) =>
+        BucketlessCalls.TryAcquire(call, clock, out decision);
 
     private async ValueTask<Answer<LimiterDecision>> WaitAsync(BucketCall call, long maxWaitTicks, CancellationToken cancellationToken)
     {

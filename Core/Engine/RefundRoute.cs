@@ -1,6 +1,5 @@
 using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
-using Throttle.Core.Rules;
 
 namespace Throttle.Core.Engine;
 
