@@ -3,6 +3,7 @@ using Throttle.Grains.Membership;
 using Throttle.Grains.Ownership;
 using Throttle.Grains.Queues;
 using Throttle.Grains.Shards;
+using Throttle.Grains.Storage;
 
 namespace Throttle.Grains.Snapshots;
 
@@ -23,7 +24,8 @@ internal sealed partial class SiloStop(
     SiloAgents agents,
     PeerLinks links,
     ILocalSiloDetails self,
-    ILogger<SiloStop> log)
+    ILogger<SiloStop> log,
+    IStoreHealth? health = null)
 {
     private const string OutOfTime = "it has run out of time (HostOptions.ShutdownTimeout, or --drain-timeout)";
 
@@ -91,7 +93,7 @@ internal sealed partial class SiloStop(
             Fault = cancellationToken.IsCancellationRequested ? null : ReasonOf(e);
             if (memory.Restored.IsCompleted || restore.HasLostSnapshot)
             {
-                LogUnclean(log, Fault ?? OutOfTime);
+                LogUnclean(log, Fault ?? FindReasonOfTimeout());
             }
         }
         finally
@@ -101,6 +103,16 @@ internal sealed partial class SiloStop(
         }
 
         static string ReasonOf(Exception e) => e is OperationCanceledException ? "the store does not answer" : e.Message.TrimEnd('.');
+    }
+
+    private string FindReasonOfTimeout()
+    {
+        if (hosts.CurrentSnapshot.GetSiloStatus(self.SiloAddress) == SiloStatus.Dead)
+        {
+            return "the cluster has declared this silo dead";
+        }
+
+        return health?.Problem is null ? OutOfTime : $"{OutOfTime}, because the store fails";
     }
 
     private async Task KeepMemoryAsync(CancellationToken cancellationToken)

@@ -75,7 +75,7 @@ internal sealed partial class ConfiguredRules : IRules, IDisposable
         }
     }
 
-    [LoggerMessage(1, LogLevel.Information, "The rules of the configuration are in force: version {Version}, {Count} rules")]
+    [LoggerMessage(1, LogLevel.Information, "The rules of the configuration were read: version {Version}, {Count} rules")]
     private static partial void LogInForce(ILogger log, long version, int count);
 
     [LoggerMessage(2, LogLevel.Warning, "The configuration was reloaded and is faulty, so version {Version} of the rules stays in force: {Faults}")]

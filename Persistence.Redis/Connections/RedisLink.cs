@@ -97,7 +97,9 @@ internal sealed class RedisLink(RedisAddress address, IRedisConnection primary, 
 
     /// <summary>Returns the failure that names commands which the user may not run.</summary>
     public IOException Refuse(string[] commands) =>
-        address.Failure($"its user lacks a right that Throttle needs; grant {string.Join(" and ", commands)}", isRefusal: true);
+        address.Failure(
+            $"its user lacks a right that Throttle needs on the keys that start with the service id; grant {string.Join(" and ", commands)}",
+            isRefusal: true);
 
     public ValueTask DisposeAsync() => primary.DisposeAsync();
 
