@@ -1,6 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
 using StackExchange.Redis;
-using Throttle.Grains;
 using Throttle.Grains.MemberTables;
 using Throttle.Hosting.Checks;
 using Throttle.Persistence.Redis;

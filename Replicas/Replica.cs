@@ -139,10 +139,10 @@ internal sealed partial class Replica : IAsyncDisposable, IDisposable
         Rules.StopFollowing();
     }
 
-    /// <summary>Notes a failed attempt to join. Only another kind of problem is logged again.</summary>
+    /// <summary>Notes a failed attempt to join. Only another cause is logged again.</summary>
     public void Report(ReplicaProblem problem)
     {
-        var isNew = problem.Health != _problem?.Health;
+        var isNew = problem.Cause != _problem?.Cause;
         _problem = problem;
         _attempt.TrySetResult();
         if (isNew)
@@ -157,11 +157,12 @@ internal sealed partial class Replica : IAsyncDisposable, IDisposable
     {
         Instruments?.Dispose();
         Instruments = new((object?)Application.GetService<IMeterFactory>() ?? this);
-        var buckets = new FallbackBuckets(new AbsentBuckets(FailureReason.NotConnected), Rules, Time) { Shared = Counts };
-        _alone = new(Rules, buckets, new(Time), Instruments, Options.Unmatched, sentence => LogUnmatched(_log, sentence));
+        var clock = new MonotonicClock(Time);
+        var buckets = new FallbackBuckets(new AbsentBuckets(FailureReason.NotConnected, clock), Rules, Time) { Shared = Counts };
+        _alone = new(Rules, buckets, clock, Instruments, Options.Unmatched, sentence => LogUnmatched(_log, sentence));
     }
 
-    /// <summary>Tells that the host has begun to stop. The silo stops by itself if the host's time runs out.</summary>
+    /// <summary>Tells that the host has begun to stop. No silo joins afterwards.</summary>
     public void BeginStop() => _stopping.Cancel();
 
     /// <summary>Stops the silo. It never throws.</summary>

@@ -15,10 +15,13 @@ internal sealed record ReplicaProblem(string Health, string Detail)
     /// <summary>Whether only another deployment can mend it.</summary>
     public bool IsFault { get; private init; }
 
+    /// <summary>The part of a problem that tells it from the last one. The ports of the others change with each deployment.</summary>
+    public string Cause { get; private init; } = Detail;
+
     public static ReplicaProblem OfRedis(string detail) => new($"Redis cannot be used, {Alone}", detail);
 
     public static ReplicaProblem OfPeers(string peers) =>
-        new($"Other replicas cannot be reached, {Alone} {UnreachableAdvice}", $"They are at {peers}.");
+        new($"Other replicas cannot be reached, {Alone} {UnreachableAdvice}", $"They are at {peers}.") { Cause = "peers" };
 
     public static ReplicaProblem OfJoin(string detail) => new($"Joining the other replicas has failed, {Alone}", detail);
 }

@@ -1,7 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Throttle.Core;
 using Throttle.Core.Buckets;
-using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Failures;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;

@@ -10,8 +10,7 @@ internal sealed class PrivateSiloLogs(ILoggerFactory application) : ILoggerFacto
 {
     public ILogger CreateLogger(string categoryName)
     {
-        // The application warns of the same rules itself.
-        var isOwn = categoryName.StartsWith("Throttle.", StringComparison.Ordinal) && categoryName != "Throttle.Rules";
+        var isOwn = categoryName.StartsWith("Throttle.", StringComparison.Ordinal);
         return new FilteredLog(application.CreateLogger(categoryName), isOwn ? LogLevel.Warning : LogLevel.None);
     }
 

@@ -1,10 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using Orleans;
 using Orleans.Configuration;
-using Orleans.Hosting;
-using Orleans.Runtime;
 using Throttle.Client;
 using Throttle.Client.Connections;
 using Throttle.Client.Rules;
@@ -14,6 +11,8 @@ using Throttle.Core.Regions;
 using Throttle.Core.Rules;
 using Throttle.Grains;
 using Throttle.Grains.Membership;
+using Throttle.Hosting.Checks;
+using Throttle.Hosting.Engines;
 using Throttle.Persistence.Redis;
 
 namespace Throttle.Replicas;
@@ -39,10 +38,21 @@ internal sealed record PrivateSiloSetup(
         services.AddKeyedSingleton(SiloRules.ServiceKey, Replica.Rules.Declared);
         services.AddKeyedSingleton(TimeProviderNames.Grains, Replica.Time);
         builder.UseOrleans(Configure);
+        RemoveChecksOfApplication(services);
         services.AddSingleton<IHostLifetime>(end);
         services.AddSingleton<IFatalErrorHandler>(end);
         services.AddSingleton<IServerSteps>(end);
         return builder.Build();
+    }
+
+    /// <summary>The application's host runs these. Here they would warn twice, or miss its middleware.</summary>
+    private static void RemoveChecksOfApplication(IServiceCollection services)
+    {
+        Type[] checks = [typeof(PackageChecks), typeof(RuleWarningLog)];
+        foreach (var check in services.Where(service => !service.IsKeyedService && checks.Contains(service.ImplementationType)).ToList())
+        {
+            services.Remove(check);
+        }
     }
 
     private static void Configure(ClusterMembershipOptions membership)

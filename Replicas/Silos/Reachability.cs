@@ -1,6 +1,5 @@
 using System.Net;
 using System.Security.Authentication;
-using Orleans.Runtime;
 using Throttle.Client.Connections;
 using Throttle.Core.Certificates;
 using Throttle.Grains.Membership;

@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Hosting;
-using Orleans.Runtime;
 using Throttle.Grains;
 
 namespace Throttle.Replicas;
