@@ -18,6 +18,9 @@ internal sealed partial class ReplicaLifetime(
 
     private Replica? _replica;
 
+    /// <summary>The replica's silo; null if it is alone, or is not in use.</summary>
+    public JoinedSilo? Silo => _replica?.Silo;
+
     /// <summary>A build starts the host to write its OpenAPI document. Such a process is no replica, and must not declare its rules.</summary>
     private static bool IsOfBuild => Assembly.GetEntryAssembly()?.GetName().Name == "GetDocument.Insider";
 

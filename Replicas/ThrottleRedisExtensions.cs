@@ -85,7 +85,9 @@ public static class ThrottleRedisExtensions
         services.AddSingleton<SharedEngine>();
         services.AddSingleton<ISharedEngine>(provider => provider.GetRequiredService<SharedEngine>());
         services.AddSingleton<IHealthWarning>(provider => provider.GetRequiredService<SharedEngine>());
-        services.AddHostedService<ReplicaLifetime>();
+        services.AddSingleton<ReplicaLifetime>();
+        services.AddHostedService(provider => provider.GetRequiredService<ReplicaLifetime>());
+        ReplicaHost.AddTo(services);
 
         // The in-process engine lacks these.
         AddPart<INodes>(services);

@@ -56,11 +56,12 @@ internal sealed partial class EarlyStop(
     }
 
     /// <summary>Starts to count the time of the host's stop. Only the first call has an effect.</summary>
-    public void BeginWatch()
+    /// <param name="ofHost">The services of the silo's own host, or of the application that has it as a private silo.</param>
+    public void BeginWatch(IServiceProvider ofHost)
     {
         if (!Interlocked.Exchange(ref _isWatching, true))
         {
-            WatchAsync(life.Draining).Ignore();
+            WatchAsync(ofHost, life.Draining).Ignore();
         }
     }
 
@@ -68,7 +69,7 @@ internal sealed partial class EarlyStop(
     public async Task StopHostAsync(IHost host, CancellationToken cancellationToken)
     {
         _isHostStopping = true;
-        BeginWatch();
+        BeginWatch(host.Services);
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _timeOfOthers.Token);
         await host.StopAsync(timeout.Token).ConfigureAwait(false);
     }
@@ -89,15 +90,15 @@ internal sealed partial class EarlyStop(
 
     private static TimeSpan Shorter(TimeSpan first, TimeSpan second) => first < second ? first : second;
 
-    private async Task WatchAsync(CancellationToken cancellationToken)
+    private async Task WatchAsync(IServiceProvider ofHost, CancellationToken cancellationToken)
     {
         // A server ends its own requests in time.
-        if (!guard.IsSiloActive || services.GetService<IServerSteps>() is not null)
+        if (!guard.IsSiloActive || ofHost.GetService<IServerSteps>() is not null)
         {
             return;
         }
 
-        var timeout = services.GetRequiredService<IOptions<HostOptions>>().Value.ShutdownTimeout;
+        var timeout = ofHost.GetRequiredService<IOptions<HostOptions>>().Value.ShutdownTimeout;
         PrepareAsync(cancellationToken).Ignore();
         if (timeout == Timeout.InfiniteTimeSpan)
         {

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Throttle.Hosting.Engines;
 
 namespace Throttle.Grains.Lifecycle;
 
@@ -14,8 +15,7 @@ internal sealed class GuardedHost(IHost host, StopGuard guard, EarlyStop early) 
 
     public static void AddTo(IServiceCollection services)
     {
-        var registered = services.LastOrDefault(service => !service.IsKeyedService && service.ServiceType == typeof(IHost));
-        if (registered?.ImplementationFactory is not { } create)
+        if (!WrappedHost.TryReplace(services, (provider, host) => ActivatorUtilities.CreateInstance<GuardedHost>(provider, host)))
         {
             return;
         }
@@ -28,14 +28,12 @@ internal sealed class GuardedHost(IHost host, StopGuard guard, EarlyStop early) 
         var ofSilo = services.ToList().FindIndex(IsServiceOfSilo);
         var early = ServiceDescriptor.Singleton<IHostedService, EarlyStop>(provider => provider.GetRequiredService<EarlyStop>());
         services.Insert(ofSilo >= 0 ? ofSilo + 1 : services.Count, early);
-        services.Remove(registered);
-        services.AddSingleton<IHost>(provider => ActivatorUtilities.CreateInstance<GuardedHost>(provider, create(provider)));
     }
 
     public async Task StartAsync(CancellationToken cancellationToken = default)
     {
         // After a signal, nobody stops the host before its start has returned, however long a service holds that up.
-        Services.GetService<IHostApplicationLifetime>()?.ApplicationStopping.Register(early.BeginWatch);
+        Services.GetService<IHostApplicationLifetime>()?.ApplicationStopping.Register(() => early.BeginWatch(Services));
         try
         {
             await host.StartAsync(cancellationToken).ConfigureAwait(false);
@@ -59,14 +57,7 @@ internal sealed class GuardedHost(IHost host, StopGuard guard, EarlyStop early) 
             await guard.StopSiloAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        if (host is IAsyncDisposable disposable)
-        {
-            await disposable.DisposeAsync().ConfigureAwait(false);
-        }
-        else
-        {
-            host.Dispose();
-        }
+        await WrappedHost.DisposeAsync(host).ConfigureAwait(false);
     }
 
     private static bool IsServiceOfSilo(ServiceDescriptor service) =>

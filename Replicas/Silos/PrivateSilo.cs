@@ -59,10 +59,6 @@ internal sealed class PrivateSilo(IHost host, SiloEnd end) : IAsyncDisposable
         }
     }
 
-    /// <summary>Returns the part of the host's time-out that the silo leaves to requests and other services.</summary>
-    public TimeSpan ShareOfOthers(TimeSpan timeout) =>
-        timeout == Timeout.InfiniteTimeSpan ? timeout : EarlyStop.ShareOfOthers(timeout, TimeForBuckets, ProcessorSpeed.Full);
-
     /// <summary>Hands the buckets over, or stores them. A silo that was declared dead only ends, because others have its keys.</summary>
     public async Task StopAsync()
     {

@@ -1,8 +1,5 @@
 using System.Net;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Options;
 using StackExchange.Redis;
 using Throttle.Client.Rules;
 using Throttle.Core;
@@ -114,10 +111,7 @@ internal sealed partial class SiloKeeper(Replica replica, RedisSource source, Th
                 return;
             }
 
-            // One open response can use up the host's time, and a supervisor then kills the process.
-            var timeout = replica.Application.GetRequiredService<IOptions<HostOptions>>().Value.ShutdownTimeout;
-            await silo.End.Due.WaitAsync(silo.ShareOfOthers(timeout), TimeProvider.System, stopped)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await silo.End.Due.WaitAsync(stopped).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
         finally
         {
