@@ -171,14 +171,14 @@ public sealed class EndpointTests
     [InlineData(Place.AfterRouting)]
     [InlineData(Place.BeforeRouting)]
     [InlineData(Place.Nowhere)]
-    public async Task Endpoint_NamingARuleThatIsGone_FailsInsteadOfPassing(Place place)
+    public async Task Endpoint_NamingARuleThatIsGone_FollowsItsLastOnError(Place place)
     {
         await using var app = await StartAsync(place, routes => routes.MapGet("/", () => "passed").RequireThrottle("one"));
+        app.Rules.Replace([Rules[0], Rules[1] with { OnError = OnError.Deny }, Rules[2]]);
+
         app.Rules.Replace([Rules[0], Rules[2]]);
 
-        var error = await Assert.ThrowsAsync<UnknownRuleException>(() => app.GetAsync("/"));
-
-        ApprovedMessages.Expect("one", error.Message);
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, await app.GetAsync("/"));
     }
 
     [Fact]

@@ -104,7 +104,8 @@ public sealed class NamedRuleTests
         Assert.Single(log.Warnings);
         rules.Arrive(Rules);
 
-        Assert.Equal([log.Warnings[0], log.Warnings[0]], log.Warnings);
+        Assert.Equal(2, log.Warnings.Count);
+        Assert.EndsWith("Its last on-error answers until the rule is there.", log.Warnings[1], StringComparison.Ordinal);
     }
 
     [Fact]
@@ -130,7 +131,7 @@ public sealed class NamedRuleTests
         await using var app = await StartAsync(routes => routes.MapGet("/", () => "").RequireThrottle("login"), throttle: new WrappedThrottle(local));
 
         using var client = app.GetTestClient();
-        await Assert.ThrowsAsync<UnknownRuleException>(() => client.GetAsync("/"));
+        Assert.Equal(HttpStatusCode.OK, (await client.GetAsync("/")).StatusCode);
     }
 
     private static async Task<WebApplication> StartAsync(

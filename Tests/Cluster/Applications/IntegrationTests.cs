@@ -1,3 +1,4 @@
+using System.Net;
 using Throttle.Core;
 
 namespace Throttle.Tests.Cluster.Applications;
@@ -13,7 +14,7 @@ public sealed class IntegrationTests
     {
         await using var deployment = new Deployment(engine);
         await deployment.StartServerAsync(isFirst: true);
-        await using var app = new TestApplication(deployment, misspells: engine != EngineKind.Local);
+        await using var app = new TestApplication(deployment, misspells: false);
 
         var early = await app.StartAsync();
 
@@ -27,7 +28,6 @@ public sealed class IntegrationTests
 
         await HoldAllAsync(app, async () => Assert.All(await CountFreeAsync(app), free => Assert.Equal(0, free)));
         await Eventually.IsTrueAsync(async () => (await CountFreeAsync(app)).All(free => free == 1), "every lease has ended");
-        await Eventually.IsTrueAsync(() => engine == EngineKind.Local || app.Log.Contains("There is no rule 'opne'"), "the misspelled rule is logged");
     }
 
     [Theory]
@@ -38,7 +38,7 @@ public sealed class IntegrationTests
     public async Task Application_WhoseServerComesLateAndIsLost_AnswersByOnError(EngineKind engine)
     {
         await using var deployment = new Deployment(engine);
-        await using var app = new TestApplication(deployment, misspells: true);
+        await using var app = new TestApplication(deployment, misspells: false);
 
         var early = await deployment.Clock.SkipUntilAsync(app.StartAsync());
         Assert.All(early.SelectMany(decisions => decisions), decision => Assert.True(decision is { IsAllowed: true, Error: not null }, $"{decision}"));
@@ -46,7 +46,6 @@ public sealed class IntegrationTests
 
         await deployment.StartServerAsync(isFirst: false);
         await RecoverAsync(app);
-        await Eventually.IsTrueAsync(() => app.Log.Contains("There is no rule 'opne'"), "the misspelled rule is logged");
 
         await HoldAllAsync(app, deployment.StopServerAsync, deployment.Clock);
         await ExpectOutageAsync(app, deployment.Clock);
@@ -54,6 +53,24 @@ public sealed class IntegrationTests
 
         await deployment.StartServerAsync(isFirst: false);
         await RecoverAsync(app);
+    }
+
+    [Theory]
+    [InlineData(EngineKind.Remote)]
+    [InlineData(EngineKind.OrleansClient)]
+    [InlineData(EngineKind.SiloWithoutGrains)]
+    [Trait("Category", "Exhaustive")]
+    public async Task Application_WithAMisspelledRule_TurnsUnhealthyOnceItsServerComes(EngineKind engine)
+    {
+        await using var deployment = new Deployment(engine);
+        await using var app = new TestApplication(deployment, misspells: true);
+        await deployment.Clock.SkipUntilAsync(app.StartAsync());
+
+        await deployment.StartServerAsync(isFirst: false);
+
+        await Eventually.IsTrueAsync(() => app.Log.Contains("There is no rule 'opne'"), "the misspelled rule is logged");
+        var refusal = await Assert.ThrowsAsync<HttpRequestException>(app.GetHealthAsync);
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, refusal.StatusCode);
     }
 
     [Fact]

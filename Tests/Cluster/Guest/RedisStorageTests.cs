@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging.Abstractions;
 using Orleans.Persistence;
 using StackExchange.Redis;
 using Throttle.Client;
@@ -28,7 +29,7 @@ public sealed class RedisStorageTests : RedisApplication
 
         await RecordsContract.RunAsync(async (service, test) =>
         {
-            await using var records = new ProviderRecords(Services, service, address, isShared ? Client : null);
+            await using var records = new ProviderRecords(Services, new(address, isShared ? Client : null, service, NullLogger.Instance));
             await test(records);
         });
     }

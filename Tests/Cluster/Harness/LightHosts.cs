@@ -7,7 +7,6 @@ using Orleans.Configuration;
 using Orleans.Serialization.Configuration;
 using Throttle.Grains;
 using Throttle.Grains.MemberTables;
-using Throttle.Silo.Stores;
 
 namespace Throttle.Tests.Cluster.Harness;
 

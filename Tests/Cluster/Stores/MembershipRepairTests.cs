@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Net;
 using Throttle.Grains.MemberTables;
-using Throttle.Silo.Stores;
 
 namespace Throttle.Tests.Cluster.Stores;
 

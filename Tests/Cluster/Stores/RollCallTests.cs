@@ -6,7 +6,6 @@ using Throttle.Grains.Membership;
 using Throttle.Grains.MemberTables;
 using Throttle.Grains.Storage;
 using Throttle.Persistence.Redis;
-using Throttle.Server.Hosting;
 using Throttle.Silo.Stores;
 using Throttle.Tests.Cluster.Upkeep;
 
