@@ -85,6 +85,7 @@ public sealed class ArchitectureTests
     [InlineData("Client")]
     [InlineData("Cli")]
     [InlineData("Silo")]
+    [InlineData("Replicas")]
     public void Namespaces_OfAProject_FormNoCircle(string folder)
     {
         var uses = UsesOf(folder);

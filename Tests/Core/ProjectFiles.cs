@@ -9,7 +9,7 @@ internal static class ProjectFiles
     public static IReadOnlyList<string> Shipped { get; } =
     [
         "Core", "Hosting", "AspNetCore", "Remote", "RuleFiles", "Admin", "Server", "Grains.Interfaces", "Grains", "Client",
-        "Persistence.Redis", "Testing", "Silo", "Cli",
+        "Persistence.Redis", "Replicas", "Testing", "Silo", "Cli",
     ];
 
     /// <summary>The folders of the projects that one references.</summary>

@@ -6,6 +6,7 @@ using Throttle.Tests.Harness.Kills;
 using Throttle.Tests.Harness.Memory;
 using Throttle.Tests.Harness.Outages;
 using Throttle.Tests.Harness.Programs;
+using Throttle.Tests.Harness.Replicas;
 using Throttle.Tests.Harness.Restarts;
 
 namespace Throttle.Tests.Harness;
@@ -51,6 +52,7 @@ internal static class HarnessCommand
             CreateKill(),
             CreateRestart(),
             CreateKeyCost(),
+            CreateReplica(),
         };
         return root.Parse(args).InvokeAsync();
     }
@@ -110,6 +112,21 @@ internal static class HarnessCommand
     }
 
     /// <summary><see cref="PrivateNetwork.Command"/> must have started this process.</summary>
+    private static Command CreateReplica()
+    {
+        var name = new Argument<string>("application");
+        var release = new Argument<int>("release");
+        var redis = new Argument<string>("redis");
+        var port = new Argument<int>("port");
+        var command = new Command("replica", "Run one replica of a web application.") { name, release, redis, port };
+
+        // With an asynchronous action, the parser would handle SIGTERM, and end the process before the host has stopped.
+        command.SetAction(parsed => ReplicaApplication
+            .RunAsync(parsed.GetRequiredValue(name), parsed.GetValue(release), parsed.GetRequiredValue(redis), parsed.GetValue(port))
+            .GetAwaiter().GetResult());
+        return command;
+    }
+
     private static async Task<string> CauseFaultHereAsync(string name, TimeSpan time)
     {
         if (name == FullLoadName)

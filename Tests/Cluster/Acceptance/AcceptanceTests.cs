@@ -5,12 +5,12 @@ namespace Throttle.Tests.Cluster.Acceptance;
 /// <summary>A limit holds at the handler, on every way in. Each case is one cell of <see cref="Rows"/> and <see cref="Columns"/>.</summary>
 public sealed class AcceptanceTests(TableHosts hosts) : IClassFixture<TableHosts>
 {
-    public static TheoryData<string, string> Cells()
+    public static TheoryData<string, string> Cells(bool needRedis)
     {
         var cells = new TheoryData<string, string>();
         foreach (var row in Rows.All)
         {
-            foreach (var column in Columns.All.Where(column => column.ReasonAgainst(row) is null))
+            foreach (var column in Columns.All.Where(column => column.NeedsRedis == needRedis && column.ReasonAgainst(row) is null))
             {
                 cells.Add(row.Name, column.Name);
             }
@@ -20,7 +20,7 @@ public sealed class AcceptanceTests(TableHosts hosts) : IClassFixture<TableHosts
     }
 
     [Theory]
-    [MemberData(nameof(Cells))]
+    [MemberData(nameof(Cells), false)]
     public async Task Limit_OnEveryWayIn_HoldsAtTheHandler(string row, string way)
     {
         var played = Rows.All.Single(one => one.Name == row);
@@ -29,6 +29,10 @@ public sealed class AcceptanceTests(TableHosts hosts) : IClassFixture<TableHosts
 
         await played.PlayAsync(scene);
     }
+
+    [RedisTheory]
+    [MemberData(nameof(Cells), true)]
+    public Task Limit_OnEveryWayInWithRedis_HoldsAtTheHandler(string row, string way) => Limit_OnEveryWayIn_HoldsAtTheHandler(row, way);
 
     [Fact]
     public void Table_ForEveryFieldOfARule_HasARowOrAReason()

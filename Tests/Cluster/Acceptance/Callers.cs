@@ -15,7 +15,8 @@ internal sealed class Callers(TableHosts hosts)
 
     private ThrottleCluster Cluster => hosts.Cluster;
 
-    private IEnumerable<TestClock> Clocks => Cluster.Silos.Select(ThrottleCluster.ClockOf).Append(hosts.ClientClock).Append(hosts.Clock);
+    private IEnumerable<TestClock> Clocks =>
+        [.. Cluster.Silos.Select(ThrottleCluster.ClockOf), hosts.ClientClock, hosts.Clock, hosts.ReplicaEngine.Clock];
 
     private int Open => _calls.Count(call => !call.IsCompleted);
 

@@ -9,6 +9,8 @@ internal sealed record Column(string Name, Func<TableHosts, IWayIn> Open, params
     /// <summary>Chooses the engine that decides.</summary>
     public Func<TableHosts, ITableEngine> Engine { get; init; } = hosts => hosts.ClusterEngine;
 
+    public bool NeedsRedis { get; init; }
+
     /// <summary>Returns the reason why a row cannot apply; null if it applies.</summary>
     public string? ReasonAgainst(Row row) =>
         Lacks.Where(lack => row.Needs.Contains(lack.Ability)).Select(lack => lack.Reason).FirstOrDefault();

@@ -17,6 +17,11 @@ internal static class Columns
             Engine = hosts => hosts.LocalEngine,
         },
         new("silo", hosts => new ThrottleWay(hosts.SiloThrottle, hosts)),
+        new("replicas", hosts => new ThrottleWay(hosts.ReplicaEngine.Callers, hosts))
+        {
+            Engine = hosts => hosts.ReplicaEngine,
+            NeedsRedis = true,
+        },
         new("cluster client", hosts => new ThrottleWay(hosts.ClientThrottle, hosts)),
         new("remote client", hosts => new ThrottleWay(hosts.Server.Remote, hosts)),
         new(

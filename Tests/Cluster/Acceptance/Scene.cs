@@ -20,7 +20,7 @@ internal sealed class Scene : IAsyncDisposable
         _number = hosts.NextCell();
     }
 
-    public bool HasCluster => _engine is ClusterEngine;
+    public bool HasCluster => _engine is not InProcessEngine;
 
     public Caller Ann => Customer("ann");
 

@@ -19,7 +19,7 @@ internal sealed partial class MutantRunner(TextWriter output)
         "Admin", "AspNetCore", "Core", "Client", "Grains", "Grains.Interfaces", "Hosting", "Remote", "RuleFiles", "Server",
         "Shared", "samples",
         "Tests/Book", "Tests/Simulation", "Tests/Testing",
-        "Cli", "Persistence.Redis", "Silo", "Testing", "Tests/Cluster", "Tests/Harness", "Tests/Server/Applications",
+        "Cli", "Persistence.Redis", "Replicas", "Silo", "Testing", "Tests/Cluster", "Tests/Harness", "Tests/Server/Applications",
     ];
 
     /// <summary>Runs all mutants, or those whose names contain a text, and prints a table in Markdown.</summary>

@@ -27,6 +27,8 @@ public sealed class TableHosts : IAsyncLifetime
 
     internal InProcessEngine LocalEngine { get; private set; } = null!;
 
+    internal ReplicaEngine ReplicaEngine { get; private set; } = null!;
+
     /// <summary>The throttle of a silo, which the server asks too.</summary>
     internal IThrottle SiloThrottle => Cluster.Silos[0].ServiceProvider.GetRequiredService<IThrottle>();
 
@@ -56,6 +58,7 @@ public sealed class TableHosts : IAsyncLifetime
         Clock = new(Cluster.Time) { Changed = Cluster.Timers };
         Handler = new(Clock);
         LocalEngine = new(Clock);
+        ReplicaEngine = new(Cluster);
         ClientThrottle = new(Cluster.Client.ServiceProvider.GetRequiredService<IThrottle>());
         _plainClient = await PlainClientHost.StartAsync(Cluster, Clock);
         ClusterEngine = new(Cluster, await CallersEngine.OfAsync(PlainClient.GetTokenBucket(Row.FirstRule)));
@@ -73,6 +76,7 @@ public sealed class TableHosts : IAsyncLifetime
         await _plainClient.StopAsync();
         _plainClient.Dispose();
         LocalEngine.Dispose();
+        await ReplicaEngine.DisposeAsync();
         await Cluster.DisposeAsync();
     }
 
