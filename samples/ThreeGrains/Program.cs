@@ -14,15 +14,13 @@ var redis = builder.Configuration["redis"] ?? "localhost:6379";
 builder.UseOrleans(silo =>
 {
     silo.Configure<ClusterOptions>(cluster => cluster.ClusterId = cluster.ServiceId = "shop");
-    silo.UseRedisClustering(redis);
+    silo.UseThrottleRedisClustering(redis); // Or your own clustering.
 
     // Add these calls to a silo that you already have.
     silo.AddThrottleRedisStorage(redis);
-    silo.AddThrottleGrains(options => options.FirstRules = new(
-    [
+    silo.Services.AddThrottleSiloRules(
         LimitBy.TokenBucket("orders", capacity: 2, refill: "1/h", key: "user"),
-        LimitBy.Queue("mail", capacity: 100, drain: "1/s", key: "user") with { OnlyByName = true },
-    ]));
+        LimitBy.Queue("mail", capacity: 100, drain: "1/s", key: "user") with { OnlyByName = true });
     silo.Services.AddThrottleClient();
     silo.Services.AddScoped<IWorkProcessor, Mailer>();
 });
