@@ -12,6 +12,8 @@
   href: library.md
 - name: ASP.NET Core
   href: aspnetcore.md
+- name: Replicas
+  href: replicas.md
 - name: Orleans
   href: orleans.md
 - name: Testing
