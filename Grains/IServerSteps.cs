@@ -1,6 +1,7 @@
 namespace Throttle.Grains;
 
-/// <summary>The <see cref="Lifecycle.SiloSteps"/> and hooks of a silo that may stop by itself: a server's or a private one. An application's own silo lacks this service.</summary>
+/// <summary>The <see cref="Lifecycle.SiloSteps"/> and hooks of a silo that may stop by itself: a server's or a private one.</summary>
+/// <remarks>An application's own silo lacks this service.</remarks>
 internal interface IServerSteps
 {
     /// <summary>Fails if the members of the cluster refuse this silo's connections.</summary>

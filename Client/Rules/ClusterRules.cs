@@ -122,7 +122,8 @@ public sealed partial class ClusterRules : IRules, IDisposable
 
     /// <summary>Starts for a host, which gives up after <see cref="ClusterRulesOptions.StartTimeout"/>.</summary>
     /// <exception cref="TimeoutException">The rules are still unknown. The inner exception is the last failure.</exception>
-    internal Task StartInTimeAsync(RuleSetWire? seed, CancellationToken cancellationToken) => BeginAsync(seed, _options.StartTimeout, cancellationToken);
+    internal Task StartInTimeAsync(RuleSetWire? seed, CancellationToken cancellationToken) =>
+        BeginAsync(seed, _options.StartTimeout, cancellationToken);
 
     private async Task BeginAsync(RuleSetWire? seed, TimeSpan patience, CancellationToken cancellationToken)
     {
