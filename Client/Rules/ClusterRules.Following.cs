@@ -56,6 +56,12 @@ public sealed partial class ClusterRules
     /// <summary>Accepts what another silo has fetched for this one, as far as it is newer.</summary>
     internal void TakePassed(RuleSetWire? set, OverridePagesWire? overrides)
     {
+        // A silo that starts must reach the rule grain itself, because it offers its own rules.
+        if (_known is null)
+        {
+            return;
+        }
+
         if (set is not null)
         {
             Take(set);
