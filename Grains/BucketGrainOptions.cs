@@ -115,9 +115,6 @@ public sealed class BucketGrainOptions
     /// <summary>Whether shards open before their first key.</summary>
     internal bool OpensUnusedShards { get; set; } = true;
 
-    /// <summary>Whether the silo makes sure that no other cluster drains the queues of its store.</summary>
-    internal bool ClaimsQueues { get; set; } = true;
-
     /// <summary>Whether no other silo can ever join.</summary>
     internal bool IsAlone { get; set; }
 

@@ -15,7 +15,7 @@ internal sealed class QueueClaimWatch(
 
     // Null if no other cluster can use the store.
     private readonly QueueClaim? _claim =
-        silo.IsStorageInMemory || silo.Options.IsAlone || !silo.Options.ClaimsQueues
+        silo.IsStorageInMemory || silo.Options.IsAlone
             ? null
             : new(silo.Storage, self.ClusterId, silo.RealTime, log);
 

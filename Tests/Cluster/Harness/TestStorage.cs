@@ -21,6 +21,9 @@ public sealed class TestStorage : IGrainStorage
     private int _waiting;
     private long _bytesWritten;
 
+    /// <summary>The id of the clusters on this storage and its copies. Under another one, a restart would wait for the claim on the queues.</summary>
+    public string ClusterId { get; private init; } = $"cluster-{Guid.NewGuid():N}";
+
     /// <summary>Is raised when an operation on the records of this storage has ended.</summary>
     public ChangeSignal Changed { get; } = new();
 
@@ -78,7 +81,7 @@ public sealed class TestStorage : IGrainStorage
     /// <summary>Returns a storage with the present records. A cluster that starts on it is this one after a crash.</summary>
     public TestStorage Copy()
     {
-        var copy = new TestStorage();
+        var copy = new TestStorage { ClusterId = ClusterId };
         copy.GoBackTo(this);
         return copy;
     }

@@ -73,6 +73,7 @@ public sealed class ThrottleCluster : IAsyncDisposable
         var timers = new ChangeSignal();
         var gateways = new GatewayWatch();
         var builder = new InProcessTestClusterBuilder(setup.Silos);
+        builder.Options.ClusterId = setup.Storage.ClusterId;
         builder.Options.ConfigureFileLogging = false;
         builder.Options.UseDistributedGrainDirectory = true;
         builder.ConfigureSilo((options, silo) =>
