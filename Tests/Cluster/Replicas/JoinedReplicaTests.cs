@@ -85,9 +85,7 @@ public sealed class JoinedReplicaTests
         Rule[] rules = [LimitBy.Credits("paid", 5, 5, "user")];
         await using var staying = await TestReplica.JoinAsync(redis, rules);
         var request = new EndlessRequest();
-        var stopping = await TestReplica.JoinAsync(redis, rules, services => services
-            .Configure<HostOptions>(host => host.ShutdownTimeout = TimeSpan.FromSeconds(8))
-            .AddHostedService(_ => request));
+        var stopping = await TestReplica.JoinAsync(redis, rules, services => services.AddHostedService(_ => request));
         request.Hold = await stopping.Throttle.HoldAsync(new([("user", "ann")], Cost: 3));
 
         await stopping.DisposeAsync();
